@@ -8,6 +8,7 @@ import { FETCH_URL, FUNCTIONS, Kind, type AnyFunction, type Handler } from "./ex
 import { logLine } from "./console";
 import { describe, GatewayError, typeOf } from "./errors";
 import { host, Level, Outcome } from "./host";
+import { runPolicyHandler } from "./policy_handlers";
 import type { Program } from "./program";
 import { requireResponse } from "./program_handlers";
 import { snapshotRequest } from "./request_end";
@@ -250,7 +251,7 @@ function conclude(kind: Kind, ctx: Context, value: unknown): Promise<unknown> | 
 }
 
 function isOver(kind: Kind, ctx: Context): boolean {
-    return (kind !== Kind.ResponseModifier && Context.hasResponded(ctx)) || Context.isRetrying(ctx);
+    return (kind === Kind.ResponseModifier ? Context.hasRejected(ctx) : Context.hasResponded(ctx)) || Context.isRetrying(ctx);
 }
 
 const FALSE_RESPONSE =
@@ -312,7 +313,7 @@ export function run(
     errorText: string | undefined,
 ): Outcome | string {
     beginCall(handle, program.isTracked);
-    if (kind === Kind.Scheduled) return runScheduled(program, handle, call, errorText as string);
+    if (kind > Kind.Event) return (kind === Kind.Scheduled ? runScheduled : runPolicyHandler)(program, handle, call, errorText as string);
     const ctx = contextOf(handle, slot);
     if (kind === Kind.Event) return runEvent(handle, call, Context.onEventOf(ctx), errorText as string);
     if (Context.isRetrying(ctx)) Context.restart(ctx);

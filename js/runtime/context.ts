@@ -10,6 +10,7 @@ import { dropOverriddenSpellings } from "./header_spellings";
 import { host, Num, Resource, Side, Text } from "./host";
 import { postAnswer } from "./outbox";
 import type { Query } from "./query";
+import { reject } from "./reject";
 import { Request } from "./request";
 import { Response } from "./response";
 import { ScriptContext } from "./script_context";
@@ -56,7 +57,7 @@ export class Context {
     #resources: unknown[] | undefined;
     #caller: unknown;
     #script: ScriptContext | undefined;
-    #answered = false; // with a Response that a function returned
+    #answered: boolean | "rejected" = false; // true: with a Response that a function returned
     #isRetrying = false;
 
     constructor(handle: number) {
@@ -74,7 +75,11 @@ export class Context {
 
     // Whether a module has answered.
     static hasResponded(ctx: Context): boolean {
-        return ctx.#answered || (ctx.#response !== undefined && ctx.#response.headersSent);
+        return ctx.#answered !== false || (ctx.#response !== undefined && ctx.#response.headersSent);
+    }
+
+    static hasRejected(ctx: Context): boolean {
+        return ctx.#answered === "rejected";
     }
 
     static isRetrying(ctx: Context): boolean {
@@ -229,6 +234,13 @@ export class Context {
 
     retry(): boolean {
         return (this.#isRetrying = host.retry(this.#handle));
+    }
+
+    reject(status: unknown, code: unknown, message: unknown, headers?: unknown): object {
+        if (this.#isRetrying) throw new GatewayError("the request is already being retried");
+        const rejection = reject(this.#handle, status, code, message, headers);
+        this.#answered = "rejected";
+        return rejection;
     }
 
     request(): Request {

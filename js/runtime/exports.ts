@@ -26,6 +26,8 @@ export const enum Kind {
     RequestHandler,
     RequestFinished = 6, // it has no chain: see finished.ts
     Event = 7, // the same: watch_events.ts
+    Authenticate = 8, // selected by a policy: policy_handlers.ts
+    UpstreamModifier = 9, // the same
     Scheduled = 15, // not in a chain: scheduled.ts
 }
 
@@ -189,6 +191,12 @@ export function exportFaultOf(exports: unknown): ExportFault | undefined {
     const absent = given.fetch === undefined ? GUARDS.find((name) => isListed(name) && !given.functions.has(name)) : undefined;
     const why = absent !== undefined ? `${absent} is exported but has no value` : given.warnings[0];
     return why === undefined ? undefined : { why, isCertain: false };
+}
+
+// Returns the handler that a policy selects.
+export function selectedOf(exports: unknown, name: string): AnyFunction | undefined {
+    const f = handlerOf(sourcesOf(exports), name, []);
+    return typeof f === "function" && !isGenerator(f) ? (f as AnyFunction) : undefined;
 }
 
 export function scheduledOf(exports: unknown): AnyFunction | undefined {

@@ -225,6 +225,7 @@ export interface Host {
     defaultTimeout(handle: number, ms?: number): number;
     removeCredentials(handle: number): void;
     retry(handle: number): boolean;
+    reject(handle: number, status: number, code: string, message: string): void;
     errorCode(handle: number): string;
     watchEvents(handle: number, members: string, only: string): void;
 

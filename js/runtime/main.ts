@@ -122,9 +122,9 @@ host.install([
         p.setCode(...code);
     },
 
-    function linkProgram(p: Program, hasService: boolean): number[] | string {
+    function linkProgram(p: Program, hasService: boolean, handler: string): number[] | string {
         setCurrent(0);
-        const linked = p.link(hasService);
+        const linked = p.link(hasService, handler);
         drain();
         return linked;
     },

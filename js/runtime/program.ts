@@ -7,11 +7,12 @@ import { logLine } from "./console";
 import { calledOf } from "./called";
 import { currentContext, currentRequest } from "./current";
 import { describeLine } from "./errors";
-import { exportFaultOf, functionsOf, REQUEST_FINISHED } from "./exports";
+import { exportFaultOf, functionsOf, REQUEST_FINISHED, selectedOf } from "./exports";
 import { Finishers } from "./finished";
 import { host, Level, Outcome } from "./host";
 import { Instance, isOurs, setLoader, type Import, type Loader, type Wrapper } from "./instance";
 import { parseOptions, withOptions } from "./options";
+import type { PolicyHandler } from "./policy_handlers";
 import { programHandlers } from "./program_handlers";
 import { discard, release, share } from "./shared_instances";
 
@@ -40,6 +41,7 @@ function faultOf(exports: unknown): string | undefined {
 export class Program implements Loader {
     chains: Link[][] = [];
     finishers: Finishers | undefined; // undefined: no module has requestFinished
+    handler: PolicyHandler | undefined; // undefined: the modules form a chain
     #instances: Instance[] = []; // in the route's order
     readonly #options: (object | undefined)[] = []; // of each instance on this route
     #loading: Instance | undefined; // whose top-level code runs, while linking
@@ -176,12 +178,13 @@ export class Program implements Loader {
 
     // Returns a set of bits, one for each function that there is, followed by the module of each chain's first function,
     // and by whether it has programs and whether it has anything else, and the number of requestFinished functions; or what is wrong.
-    link(hasService: boolean): number[] | string {
+    // handler names the only export to link, or is "".
+    link(hasService: boolean, handler: string): number[] | string {
         const missing = this.#missing();
         if (missing !== undefined) return missing;
         if (this.isTrial) return this.#try();
         setLoader(this);
-        const linked = this.#linkCalled(hasService);
+        const linked = handler === "" ? this.#linkCalled(hasService) : this.#linkHandler(handler);
         if (typeof linked !== "string") this.#warnOfMissing();
         this.#wanted = [];
         setLoader(undefined);
@@ -195,6 +198,19 @@ export class Program implements Loader {
                 const fault = exportFaultOf(instance.load());
                 if (fault !== undefined) host.unusable(fault.why, fault.isCertain);
             }
+        } catch (error) {
+            return describeLine(error);
+        }
+        return [];
+    }
+
+    #linkHandler(name: string): number[] | string {
+        const instance = this.#instances[0] as Instance;
+        try {
+            const call = selectedOf(instance.load(), name);
+            drain(); // promises of its top-level code
+            if (call === undefined) return `${instance.definition.name}: the module does not export the function ${name}`;
+            this.handler = { name, call, options: this.#options[0] ?? Object.freeze({}) };
         } catch (error) {
             return describeLine(error);
         }

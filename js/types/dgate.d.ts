@@ -498,10 +498,11 @@ interface DGateNamespace {
 interface DGateCaller {
     /**
      * For API keys and basic auth, the credential's document ID, which is unique only within its
-     * collection. For a JWT, "jwt:ISSUER#SUBJECT". For an OIDC login, "login:ISSUER#SUBJECT".
+     * collection. For a JWT, "jwt:ISSUER#SUBJECT". For an OIDC login, "login:ISSUER#SUBJECT". For a
+     * module, "module:NAME#ISSUER#ID".
      */
     readonly id: string;
-    /** The authentication method: "key", "basic", "jwt", "login" (OIDC) or "forward". */
+    /** The authentication method: "key", "basic", "jwt", "login" (OIDC), "forward" or "module". */
     readonly by: string;
     readonly name: string;
     readonly groups: readonly string[];
@@ -560,6 +561,70 @@ interface DGateRouteDescription extends Pick<DGateRoute, "name" | "paths" | "met
     readonly allowsOrigin?: boolean;
 }
 
+/** The result of ctx.reject(). */
+interface DGateRejection {
+    readonly __brand: "DGateRejection";
+}
+
+/** The caller that authenticate returns. Strings have 1 to 512 characters. */
+interface DGateIdentity {
+    /** Unique within the module and issuer. Limits, quotas and the cache count by it. */
+    id: string;
+    /** The source of the ID. Set it if the module's options choose among several. */
+    issuer?: string;
+    /** For logs and upstreams. The default is id. */
+    name?: string;
+    groups?: readonly string[];
+    /** For ctx.caller(), auth.headers and variables. */
+    claims?: object;
+}
+
+/** The context of the handlers that a policy selects. */
+type DGatePolicyContext<Options> = Pick<DGateContext<Options>, "options" | "id" | "pathParam" | "pathParams" | "route" | "namespace" | "reject">;
+
+/** The context of authenticate. It cannot change the request or read its body. */
+interface DGateAuthenticateContext<Options = Record<string, any>> extends DGatePolicyContext<Options> {
+    /** Returns the client's request. */
+    request(): Readonly<Pick<DGateRequest, "method" | "path" | "url" | "host" | "proto" | "remoteAddress" | "clientCertificate" | "contentLength">> & {
+        readonly headers: Omit<DGateFields, "set" | "add" | "append" | "del" | "delete">;
+        readonly query: Omit<DGateQuery, "set" | "add" | "del">;
+    };
+    /** The same as request().query. */
+    query(): Omit<DGateQuery, "set" | "add" | "del">;
+}
+
+/** The context of upstreamModifier. */
+interface DGateUpstreamModifierContext<Options = Record<string, any>> extends DGatePolicyContext<Options> {
+    /** Returns the authenticated caller, or null. */
+    caller(): DGateCaller | null;
+}
+
+/** One attempt of the request, as the upstream gets it: the second argument of upstreamModifier. */
+interface DGateUpstreamRequest {
+    readonly method: string;
+    readonly scheme: "http" | "https";
+    /** The Host header. */
+    readonly host: string;
+    /** The encoded path and query. */
+    readonly target: string;
+    /** The encoded path. */
+    readonly path: string;
+    /** The encoded query, without "?". */
+    readonly query: string;
+    /** scheme, host and target together. */
+    readonly url: string;
+    /** The service, as NAME or NAMESPACE/NAME. null if fetchUpstream chose another server. */
+    readonly service: string | null;
+    /** 1 for the first attempt. */
+    readonly attempt: number;
+    /** Changes apply only to this attempt. No cache key, mirror, trace or other module gets them. */
+    readonly headers: DGateFields;
+    /** Buffers the body and returns it. Without this call, the body is streamed. */
+    arrayBuffer(): Promise<ArrayBuffer>;
+    /** Calls callback if this attempt gets such a status, before the response or a retry continues. */
+    onStatus(statuses: number | readonly number[], callback: (status: number) => unknown): void;
+}
+
 /** The request context that each handler receives. */
 interface DGateContext<Options = Record<string, any>> {
     /** This module's options on the route. Frozen; {} if it has none. */
@@ -593,6 +658,11 @@ interface DGateContext<Options = Record<string, any>> {
      * false if that is not possible, as after 8 retries.
      */
     retry(): boolean;
+    /**
+     * Ends the request with an error in the gateway's format. status is 400 to 599. code, such as
+     * "token_inactive", appears in logs and metrics. It does not throw, so return its result.
+     */
+    reject(status: number, code: string, message: string, headers?: HeadersInit): DGateRejection;
     /** Describes a route of this namespace, for ctx.fetchRoute(). Returns null if there is none. */
     describeRoute(name: string): DGateRouteDescription | null;
     /** Returns the matched route. */
@@ -748,6 +818,16 @@ declare module "dgate" {
     export type Context<Options = Record<string, any>> = DGateContext<Options>;
     /** How a request ended: the second argument of requestFinished. */
     export type Outcome = DGateOutcome;
+    /** The result of ctx.reject(). */
+    export type Rejection = DGateRejection;
+    /** The context of authenticate, which the policy auth.module selects. */
+    export type AuthenticateContext<Options = Record<string, any>> = DGateAuthenticateContext<Options>;
+    /** The caller that authenticate returns. */
+    export type Identity = DGateIdentity;
+    /** The context of upstreamModifier, which the policy of that name selects. */
+    export type UpstreamModifierContext<Options = Record<string, any>> = DGateUpstreamModifierContext<Options>;
+    /** The second argument of upstreamModifier. */
+    export type UpstreamRequest = DGateUpstreamRequest;
     /** The third argument of a program's fetch(). */
     export interface ExecutionContext<Props = any> {
         /** Keeps the promise running after the response, within the module's limits. */

@@ -205,7 +205,10 @@ declare module "dgate/test" {
          * to ["http://NAME.test"]. The route itself then has a service only with `service`.
          */
         services?: Record<string, { urls?: string[]; [field: string]: unknown }>;
-        /** Other route fields, as in the admin API. */
+        /**
+         * Other route fields, as in the admin API. The name in policies.auth.module and
+         * policies.upstreamModifier is a path, or the result of import * as name.
+         */
         [field: string]: unknown;
     }
     export interface RequestOptions {

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "catalog/catalog_canary.h"
 #include "catalog/catalog_entry.h"
+#include "catalog/catalog_handler.h"
 #include "catalog/catalog_index.h"
 #include "catalog/catalog_internal.h"
 #include "catalog/catalog_listeners.h"
@@ -58,6 +59,7 @@ struct catalog {
     size_t mtls_listeners;
     struct catalog_listeners *listeners;
     size_t counts[MODEL_KIND_COUNT]; /* except for routes */
+    struct ilist handlers;           /* of struct catalog_handler */
 };
 
 static struct catalog_route *build_route(struct catalog_entry_owner *owner,
@@ -68,6 +70,7 @@ struct catalog *catalog_create(struct script_vm *vm, const struct catalog_option
     struct catalog *c = mem_alloc(sizeof(*c));
     c->vm = vm;
     c->options = *options;
+    ilist_init(&c->handlers);
     c->hosts = host_table_create();
     c->index = catalog_index_create();
     c->owner.build = build_route;
@@ -383,6 +386,7 @@ static void set_module(struct catalog *c, struct ns_entry *s, struct str name,
     if (slot == NULL)
         return;
     unlink_uses(slot);
+    catalog_handler_unlink(&c->handlers, s->node.key, name);
     set_canary(s, slot->module, false);
     set_canary(s, resource, true);
     c->counts[MODEL_MODULE] += resource != NULL;
@@ -528,6 +532,7 @@ void catalog_clear(struct catalog *c)
     clear_routes(c);
     while ((n = hmap_any(&c->namespaces)) != NULL)
         entry_clear(c, container_of(n, struct ns_entry, node));
+    catalog_handler_unlink(&c->handlers, STR(""), STR(""));
     catalog_listeners_clear(c->listeners);
     count_listeners(c);
 }
@@ -541,6 +546,7 @@ static void unlink_routes(const struct ns_entry *s)
 
 void catalog_relink(struct catalog *c)
 {
+    catalog_handler_unlink(&c->handlers, STR(""), STR(""));
     hmap_for_each (n, &c->namespaces) {
         unlink_routes(container_of(n, struct ns_entry, node));
     }
@@ -549,6 +555,7 @@ void catalog_relink(struct catalog *c)
 void catalog_relink_namespace(struct catalog *c, struct str ns)
 {
     const struct ns_entry *s = entry_find(c, ns);
+    catalog_handler_unlink(&c->handlers, ns, STR(""));
     if (s != NULL)
         unlink_routes(s);
 }
@@ -668,6 +675,19 @@ struct catalog_service *catalog_find_service(const struct catalog *c, struct str
     const struct ns_entry *s = entry_find(c, ns);
     const struct catalog_slot *slot = s != NULL ? catalog_slot_find(&s->services, name) : NULL;
     return slot != NULL ? slot->service : NULL;
+}
+
+const struct model_module *catalog_find_module(const struct catalog *c, struct str ns,
+                                               struct str name)
+{
+    const struct ns_entry *s = entry_find(c, ns);
+    const struct catalog_slot *slot = s != NULL ? catalog_slot_find(&s->modules, name) : NULL;
+    return slot != NULL && slot->module != NULL ? &slot->module->module : NULL;
+}
+
+struct ilist *catalog_handlers(struct catalog *c)
+{
+    return &c->handlers;
 }
 
 struct catalog_route *catalog_find_route(const struct catalog *c, struct str ns, struct str name)

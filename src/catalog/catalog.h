@@ -122,6 +122,13 @@ struct tls_client_ca *catalog_client_ca(const struct catalog *c, struct str host
 struct catalog_service *catalog_find_service(const struct catalog *c, struct str ns,
                                              struct str name);
 
+/* Returns a module, borrowed until the next update, or NULL. */
+const struct model_module *catalog_find_module(const struct catalog *c, struct str ns,
+                                               struct str name);
+
+/* Returns the list of handlers in use, for catalog/catalog_handler.c. */
+struct ilist *catalog_handlers(struct catalog *c);
+
 /* Returns a route, borrowed until the next update, or NULL. */
 struct catalog_route *catalog_find_route(const struct catalog *c, struct str ns, struct str name);
 

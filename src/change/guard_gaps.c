@@ -221,6 +221,7 @@ static bool groups_replaced(struct check *c)
          json_equal(own(c, "auth.credentials"), inherited(c, "auth.credentials")) != 0) ||
         json_equal(own(c, "auth.jwt.issuer"), inherited(c, "auth.jwt.issuer")) != 0 ||
         json_equal(own(c, "auth.login.issuer"), inherited(c, "auth.login.issuer")) != 0 ||
+        json_equal(own(c, "auth.module.name"), inherited(c, "auth.module.name")) != 0 ||
         json_equal(own(c, "auth.forward.url"), inherited(c, "auth.forward.url")) != 0;
     return has_same_callers && json_array_size(inherited(c, "auth.groups")) > 0 &&
            own(c, "auth.groups") == NULL && !json_is_true(own(c, "auth.optional")) &&

@@ -164,7 +164,8 @@ static bool parse(struct node_metrics_series *s, size_t len)
         s->labels[s->label_count].name = words[i];
         s->labels[s->label_count++].value = words[i + 1];
     }
-    return is_name(s->name) && fits_kind(str_of(s->name), &s->bounds);
+    return (is_name(s->name) || strcmp(s->name, NODE_METRICS_REJECTIONS) == 0) &&
+           fits_kind(str_of(s->name), &s->bounds);
 }
 
 /* --- Finding and adding --- */

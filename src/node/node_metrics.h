@@ -25,6 +25,10 @@ enum {
 /* The only label of an overflow series, as in OpenTelemetry. Its value is "true". */
 #define NODE_METRICS_OVERFLOW "otel_metric_overflow"
 
+/* The metric in which DGate counts ctx.reject() (script/host/host_reject.c). No module can define
+ * this name. */
+#define NODE_METRICS_REJECTIONS "module.rejections_total"
+
 /* A process's view of the shared table. */
 struct node_metrics {
     struct node_metrics_header *header;

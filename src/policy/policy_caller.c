@@ -220,6 +220,44 @@ struct policy_caller *policy_caller_from_forward_auth(json_t *claims, struct str
     return c;
 }
 
+/* Copies a part of an ID and the "#" that ends it. Percent-encoding keeps the parts apart. */
+static void copy_id_part(char **at, struct str part)
+{
+    for (size_t i = 0; i < part.len; i++) {
+        const struct str c = str_slice(part, i, i + 1);
+        (void)str_copy_to(at, c.p[0] == '#' ? STR("%23") : c.p[0] == '%' ? STR("%25") : c);
+    }
+    *(*at)++ = '#';
+}
+
+struct policy_caller *policy_caller_from_module(struct str module, struct str identity)
+{
+    struct json_view v __attribute__((uninitialized));
+    if (!json_view_open_value(&v, identity))
+        return NULL;
+    const struct str id = json_view_get(&v, STR("id"));
+    const struct str issuer = json_view_get(&v, STR("issuer"));
+    const struct str name = json_view_get(&v, STR("name"));
+    const struct str claims = json_view_get(&v, STR("claims"));
+    if (!json_view_is_string(id) || !json_view_is_string(issuer) || !json_view_is_string(name) ||
+        !str_starts(claims, STR("{")))
+        return NULL;
+    /* The issuer is decoded at the end of the space, and then takes up to three times its size. */
+    const size_t size = sizeof(":##") + (3 * (module.len + issuer.len)) + identity.len;
+    char *at = NULL;
+    struct policy_caller *c = create(STR("module"), size + issuer.len, &at);
+    const struct str decoded = json_view_string(issuer, at + size);
+    *at++ = ':'; /* the id is "module:NAME#ISSUER#ID" */
+    copy_id_part(&at, module);
+    copy_id_part(&at, decoded);
+    (void)copy_string(&at, id);
+    c->id = (struct str){c->bytes, (size_t)(at - c->bytes)};
+    c->name = copy_string(&at, name);
+    c->claims = str_copy_to(&at, claims);
+    c->groups = parse_list(json_view_get(&v, STR("groups")));
+    return c;
+}
+
 struct policy_caller *policy_caller_ref(struct policy_caller *c)
 {
     assert(c->refs > 0 && c->refs < UINT32_MAX);

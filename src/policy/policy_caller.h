@@ -1,5 +1,5 @@
-/* Caller: the authenticated identity of a request, built from a credential, a token or a forward
- * authentication response. Reference-counted. */
+/* Caller: the authenticated identity of a request, built from a credential, a token, a forward
+ * authentication response or the result of a module. Reference-counted. */
 #ifndef POLICY_POLICY_CALLER_H
 #define POLICY_POLICY_CALLER_H
 
@@ -45,6 +45,10 @@ struct policy_caller *policy_caller_from_claims(struct str by, const struct json
 struct policy_caller *policy_caller_from_forward_auth(json_t *claims, struct str name,
                                                       const char *group_header, char separator,
                                                       struct str client);
+
+/* Creates the caller that a module's authenticate has returned. identity is a JSON object with the
+ * strings id, issuer and name, the list groups and the object claims. Returns NULL if it is not. */
+struct policy_caller *policy_caller_from_module(struct str module, struct str identity);
 
 struct policy_caller *policy_caller_ref(struct policy_caller *c);
 void policy_caller_unref(struct policy_caller *c); /* c may be NULL */

@@ -48,6 +48,8 @@ enum policy_hook {
     POLICY_REQUEST_HEADERS,
     /* The upstream request is final. The hook may respond in place of the upstream. */
     POLICY_BEFORE_UPSTREAM,
+    /* Runs before each attempt, once r->attempt.url is chosen. May set r->attempt.headers. */
+    POLICY_BEFORE_ATTEMPT,
     /* The upstream's response head is in r->response.head. Skipped if no upstream was contacted. */
     POLICY_UPSTREAM_RESPONSE,
     POLICY_PHASE_COUNT,

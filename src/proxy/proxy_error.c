@@ -77,6 +77,11 @@ uint16_t proxy_error_status(const struct proxy_failure *failure)
     return failure->status != 0 ? failure->status : proxy_code_status(failure->code);
 }
 
+const char *proxy_error_code(const struct proxy_failure *failure)
+{
+    return failure->rejection != NULL ? failure->rejection->code : proxy_code_name(failure->code);
+}
+
 enum proxy_action proxy_error_fail(struct proxy_request *r, const struct proxy_failure *failure)
 {
     r->failure = *failure;

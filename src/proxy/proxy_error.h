@@ -11,6 +11,9 @@ bool proxy_error_report(const struct proxy_request *r, struct str why);
 /* Returns the failure's explicit HTTP status, or else the status of its code. */
 uint16_t proxy_error_status(const struct proxy_failure *failure);
 
+/* Returns the failure's code as clients see it: the gateway's, or that of ctx.reject(). */
+const char *proxy_error_code(const struct proxy_failure *failure);
+
 /* Logs the failure and jumps to ERROR_HANDLER or ERROR. Its strings must live as long as the
  * request. */
 enum proxy_action proxy_error_fail(struct proxy_request *r, const struct proxy_failure *failure);

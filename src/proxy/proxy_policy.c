@@ -141,6 +141,7 @@ static enum policy_hook phase_of(const struct proxy_request *r)
         [PROXY_REWRITE] = POLICY_REWRITE,
         [PROXY_REQUEST_HEADERS] = POLICY_REQUEST_HEADERS,
         [PROXY_BEFORE_UPSTREAM] = POLICY_BEFORE_UPSTREAM,
+        [PROXY_BEFORE_ATTEMPT] = POLICY_BEFORE_ATTEMPT,
         [PROXY_UPSTREAM_RESPONSE] = POLICY_UPSTREAM_RESPONSE,
     };
     return phases[r->step];

@@ -88,6 +88,7 @@ struct module_subrequest;
     X(REQUEST_HEADERS, proxy_policy_step, policy_has(r->policy, POLICY_REQUEST_HEADERS))           \
     X(BEFORE_UPSTREAM, proxy_policy_step, policy_has(r->policy, POLICY_BEFORE_UPSTREAM))           \
     X(BALANCE, proxy_balancer_step, r->attempt.url == NULL)                                        \
+    X(BEFORE_ATTEMPT, proxy_policy_step, policy_has(r->policy, POLICY_BEFORE_ATTEMPT))             \
     X(ATTEMPT, proxy_attempt_open, true)                                                           \
     X(AWAIT, proxy_attempt_await, true) /* may retry: ATTEMPT or BACKOFF */                        \
     X(UPSTREAM_HEAD, proxy_response_head, true)                                                    \
@@ -173,6 +174,9 @@ struct proxy_attempt {
     /* Headers from secrets; NULL: none. They are added only to the head that is sent, so modules,
      * mirrors, caches and traces cannot see them. */
     const struct http_headers *secrets;
+    /* Replaces the request's headers in the same way, for this attempt; NULL: no. */
+    const struct http_headers *headers;
+    const struct http_headers *claimed; /* names that trailers must not have; may be NULL */
     struct proxy_balancer_state balancer;
     struct proxy_concurrency *concurrency; /* NULL: it counts toward no limit of the service */
     enum proxy_shed shed_by;
@@ -243,19 +247,26 @@ struct proxy_flow {
     bool failed;
 };
 
+/* What ctx.reject() adds to a failure. */
+struct proxy_rejection {
+    const char *code;
+    struct http_headers headers;
+};
+
 /* The failure of a request. message is for the client, detail for the log and errorHandler. */
 struct proxy_failure {
-    enum proxy_code code;
-    uint16_t status; /* 0 when passed to proxy_error_fail(): the status of the code */
+    enum proxy_code code; /* NONE for a rejection: see proxy_error_code() */
+    uint16_t status;      /* 0 when passed to proxy_error_fail(): the status of the code */
     const char *message;
     struct str detail;
-    const char *limit;       /* the module limit that was exceeded; NULL: none */
-    struct str module;       /* the module that failed; empty: none */
-    struct str function;     /* its function; empty: unknown */
-    struct str allow;        /* the Allow header of a 405 */
-    struct str challenge;    /* the WWW-Authenticate header of a 401 */
-    uint32_t retry_after_s;  /* the Retry-After header; 0: none */
-    bool skip_error_handler; /* respond without calling errorHandler */
+    const struct proxy_rejection *rejection; /* NULL: the gateway has failed the request */
+    const char *limit;                       /* the module limit that was exceeded; NULL: none */
+    struct str module;                       /* the module that failed; empty: none */
+    struct str function;                     /* its function; empty: unknown */
+    struct str allow;                        /* the Allow header of a 405 */
+    struct str challenge;                    /* the WWW-Authenticate header of a 401 */
+    uint32_t retry_after_s;                  /* the Retry-After header; 0: none */
+    bool skip_error_handler;                 /* respond without calling errorHandler */
 };
 
 /* The state of a request that has limits (proxy_limits.c). */

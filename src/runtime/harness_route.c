@@ -252,6 +252,12 @@ bool harness_route_add_services(struct harness_route *r, const json_t *services,
     return true;
 }
 
+void harness_route_add_modules(struct harness_route *r, const struct source_list *modules)
+{
+    for (size_t i = 0; i < modules->n; i++)
+        catalog_put(r->catalog, sources_module(modules->v[i]));
+}
+
 void harness_route_add_target(struct harness_route *r, struct harness_route *target)
 {
     vec_push(&r->targets, target);

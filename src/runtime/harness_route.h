@@ -61,4 +61,7 @@ bool harness_route_link(struct harness_route *r, const struct http_head *head, s
 /* Returns true if a module or upstream has failed in any request so far. */
 bool harness_route_failed(const struct harness_route *r);
 
+/* Adds modules that the route does not list, for its policies. */
+void harness_route_add_modules(struct harness_route *r, const struct source_list *modules);
+
 #endif

@@ -11,6 +11,7 @@
 #include "runtime/harness_route.h"
 #include "runtime/harness_scheduled.h"
 #include "runtime/http_json.h"
+#include "runtime/selected_modules.h"
 #include "script/script_clock.h"
 
 extern const char js_tool_test[]; /* NUL-terminated: embedded by cmake/javascript.cmake */
@@ -169,7 +170,9 @@ static json_t *make_route(struct test_session *s, const json_t *args, struct err
     }
     struct model_problems problems = {0};
     struct source_list list = {0};
+    struct source_list selected = {0};
     struct harness_route *r = NULL;
+    json_t *policies = json_object_get(json_object_get(args, "route"), "policies");
     const json_t *service = json_object_get(args, "service");
     const char *api = sources_api(text_of(args, "api"));
     if (api == NULL) {
@@ -179,7 +182,8 @@ static json_t *make_route(struct test_session *s, const json_t *args, struct err
     }
     sources_set_api(s->sources, api);
     if (load_modules(s, json_object_get(args, "modules"), &list, &problems) &&
-        add_options(s, args, &problems))
+        add_options(s, args, &problems) &&
+        selected_modules_load(&s->harness, s->sources, policies, &selected, &problems))
         r = harness_route_create(&s->harness, json_object_get(args, "route"),
                                  json_is_object(service) ? service : NULL, &list, false, &problems);
     if (r != NULL && !harness_route_add_services(r, json_object_get(args, "services"), &problems)) {
@@ -190,8 +194,10 @@ static json_t *make_route(struct test_session *s, const json_t *args, struct err
         join_problems(&problems, e);
     } else {
         add_targets(s, r, json_object_get(args, "targets"));
+        harness_route_add_modules(r, &selected);
         vec_push(&s->routes, r);
     }
+    vec_finish(&selected);
     vec_finish(&list);
     model_problems_finish(&problems);
     return r != NULL ? json_pack("{s:I}", "route", (json_int_t)s->routes.n) : NULL;

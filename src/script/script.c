@@ -31,6 +31,10 @@ struct str script_function_name(enum script_function f)
         return STR("requestFinished");
     case SCRIPT_EVENT:
         return STR("onEvent");
+    case SCRIPT_AUTHENTICATE:
+        return STR("authenticate");
+    case SCRIPT_UPSTREAM_MODIFIER:
+        return STR("upstreamModifier");
     case SCRIPT_SCHEDULED:
         return STR("scheduled");
     case SCRIPT_TOP_LEVEL:

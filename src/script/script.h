@@ -148,8 +148,17 @@ enum script_function {
     SCRIPT_TOP_LEVEL = SCRIPT_FUNCTION_COUNT, /* not a function: runs when a module is loaded */
     SCRIPT_REQUEST_FINISHED = 6,              /* not a chain: see script_finish_begin() */
     SCRIPT_EVENT = 7, /* the onEvent of watchEvents(); a result that is not empty drops the event */
+    /* The only function of a program that a policy selects (js/runtime/policy_handlers.ts). */
+    SCRIPT_AUTHENTICATE = 8,
+    SCRIPT_UPSTREAM_MODIFIER = 9,
     SCRIPT_SCHEDULED = 15, /* has no request: script_scheduled.h, js/runtime/scheduled.ts */
 };
+
+/* Returns true for the functions that a request waits for, and that may reject it. */
+static inline bool script_function_decides(enum script_function f)
+{
+    return f < SCRIPT_FUNCTION_COUNT || f == SCRIPT_AUTHENTICATE || f == SCRIPT_UPSTREAM_MODIFIER;
+}
 
 /* Statistics of a finished call of a module function. Valid during the callback. */
 struct script_call {
@@ -323,6 +332,12 @@ enum script_shortage {
     SCRIPT_SHORTAGE_DESCRIPTORS,
 };
 
+/* The arguments of ctx.reject(). The status and headers are those of the modules' response. */
+struct script_rejection {
+    struct str code;    /* needs no escaping */
+    struct str message; /* UTF-8 without control characters */
+};
+
 /* A request as modules see it. The proxy owns it; its contents live as long as the run. */
 struct script_exchange {
     struct arena *arena; /* for data that modules add to the messages */
@@ -382,7 +397,8 @@ struct script_exchange {
     struct http_headers response_headers; /* added to the upstream response if modules send none */
     /* script_run_create() initializes it with limits.body_max; the proxy finishes it */
     struct buf response_body;
-    bool response_sent; /* a module called send(), json(), end() or redirect() */
+    bool response_sent; /* a module called send(), json(), end(), redirect() or reject() */
+    const struct script_rejection *rejection; /* in the arena; NULL: none */
 
     const struct script_stream_ops *stream_ops; /* NULL: bodies cannot be streamed */
     void *stream_user;
@@ -460,7 +476,8 @@ uint64_t script_program_fingerprint(const struct model_route *route,
 /* Links the modules of a route in the route's order, and runs their top-level code within the
  * limits. A module that another listed module imports is a library; the rest form the chain. An
  * error names the module, line and column; its code identifies an exceeded limit
- * (script_limit_of_link_error()). The caller may cache a link error in place of the program. */
+ * (script_limit_of_link_error()). The caller may cache a link error in place of the program.
+ * If the compiled form of a sole module has the member "handler", only that export is linked. */
 enum err_code script_program_create(struct script_vm *vm, const struct model_route *route,
                                     const struct model_module *const *modules, size_t count,
                                     struct script_program **ret, struct err *e)

@@ -120,7 +120,7 @@ static void discard_due(struct script_discard *d, uint64_t now)
 /* Returns true if only the code of another request can continue the run's call. */
 static bool is_waiting(const struct script_run *r)
 {
-    return r->calling && !r->ended && r->x != NULL && r->function < SCRIPT_FUNCTION_COUNT &&
+    return r->calling && !r->ended && r->x != NULL && script_function_decides(r->function) &&
            ilist_empty(&r->pending);
 }
 

@@ -159,7 +159,8 @@ static void read_functions(struct script_program *p, JSObjectRef list)
 
 static bool link_modules(struct script_program *p, struct vm_entry *e, struct err *error)
 {
-    const JSValueRef argv[] = {p->object, JSValueMakeBoolean(p->realm->ctx, p->has_service)};
+    const JSValueRef argv[] = {p->object, JSValueMakeBoolean(p->realm->ctx, p->has_service),
+                               jsvalue_text(p->realm->ctx, str_of(p->handler))};
     const JSValueRef v = vm_entry_call(e, REALM_LINK_PROGRAM, ARRAY_LEN(argv), argv);
     if (v == NULL)
         return false;
@@ -349,6 +350,8 @@ static void init_modules(struct script_program *p, const struct model_route *rou
             p->unread_types = json_incref(json_object_get(modules[i]->compiled, "readsBodyExcept"));
     }
     init_sharing(p, modules);
+    if (count == 1 && json_text_member(modules[0]->compiled, "handler").len > 0)
+        p->handler = mem_strdup(json_text_member(modules[0]->compiled, "handler").p);
     p->reads_response = reads_response(modules, count);
     const struct script_limits *l = &p->vm->limits;
     const bool is_capped = l->cpu_ceiling_ms > 0 && l->startup_ms > l->cpu_ceiling_ms;
@@ -487,6 +490,7 @@ void script_program_unref(struct script_program *p)
     json_decref(p->unread_types);
     free(p->start_error);
     free(p->route);
+    free(p->handler);
     free(p);
 }
 

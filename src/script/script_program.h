@@ -22,6 +22,7 @@ struct script_program {
     struct realm *realm;    /* NULL: its JavaScript engine instance was destroyed */
     uint64_t number;        /* unique in the VM */
     char *route;
+    char *handler; /* the only export that is called; NULL: the modules form a chain */
     /* template for VM entries; ns points into the realm, route into this program */
     struct script_call_site site;
     struct script_module *modules; /* in the route's order */

@@ -314,6 +314,7 @@ static void discard_response(struct script_run *r)
     x->streams_body = false;
     x->response_status = 0;
     x->response_sent = false;
+    x->rejection = NULL;
     x->response_headers.n = 0;
     buf_clear(&x->response_body);
 }
@@ -345,7 +346,7 @@ static void take_result(struct script_run *r, struct vm_entry *e, JSValueRef v)
 /* Returns true for a parked call that script_discard.h ends if it has lost its continuation. */
 static bool may_continue(const struct script_run *r)
 {
-    return r->calling && !r->ended && r->x != NULL && r->function < SCRIPT_FUNCTION_COUNT &&
+    return r->calling && !r->ended && r->x != NULL && script_function_decides(r->function) &&
            timeout_is_set(&r->wall);
 }
 

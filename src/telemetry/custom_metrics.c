@@ -90,17 +90,27 @@ static bool write_histogram(struct buf *out, const char *name, struct buf *label
            prometheus_number(out, name, "_count", buf_str(labels), (double)count);
 }
 
+static bool is_rejections(const struct node_metrics_series *s)
+{
+    return strcmp(s->name, NODE_METRICS_REJECTIONS) == 0;
+}
+
 static bool write_series(struct custom_metrics *c, struct buf *out,
                          const struct node_metrics_series *s)
 {
     const bool is_counter = s->bounds.n == 0;
     char name[NAME_SIZE];
     struct buf labels;
+    const char *help = "Custom metric of modules (dgate/metrics).";
     (void)snprintf(name, sizeof(name), "dgate_custom_%s", s->name);
+    if (is_rejections(s)) {
+        (void)snprintf(name, sizeof(name), "dgate_module_rejections_total");
+        help = "Requests that modules rejected with ctx.reject(), by code.";
+    }
     buf_init(&labels, LABELS_MAX);
-    bool ok = strcmp(name, c->family) == 0 ||
-              prometheus_family(out, name, is_counter ? PROMETHEUS_COUNTER : PROMETHEUS_HISTOGRAM,
-                                "Custom metric of modules (dgate/metrics).");
+    bool ok =
+        strcmp(name, c->family) == 0 ||
+        prometheus_family(out, name, is_counter ? PROMETHEUS_COUNTER : PROMETHEUS_HISTOGRAM, help);
     memcpy(c->family, name, sizeof(name));
     ok = ok && prometheus_add_label(&labels, "namespace", str_of(s->ns)) &&
          prometheus_add_label(&labels, "module", str_of(s->module));
@@ -131,7 +141,7 @@ static void add_point(struct otlp_metrics *out, const struct node_metrics_series
                                                                      {"module", str_of(s->module)}};
     for (size_t i = 0; i < s->label_count; i++)
         labels[i + 2] = (struct otlp_metrics_label){s->labels[i].name, str_of(s->labels[i].value)};
-    (void)snprintf(name, sizeof(name), "dgate.custom.%s", s->name);
+    (void)snprintf(name, sizeof(name), "dgate.%s%s", is_rejections(s) ? "" : "custom.", s->name);
     otlp_metrics_set_start_time(out, s->began_ms);
     const struct otlp_metrics_histogram h = {s->bounds.v, s->bounds.n, s->counts, s->sum};
     if (s->bounds.n == 0)

@@ -20,6 +20,7 @@ import { SERVICES } from './slots.mjs';
 
 export const PROVIDER_KEY = 'key-of-the-provider';
 export const UPSTREAM_KEY = 'key-of-the-upstream';
+export const SIGNING_KEY = 'key-of-the-signer';
 export const FIXED = { status: 203, text: 'fixed' };
 
 const policy = (name, settings) => (route, r, world) => {
@@ -109,6 +110,11 @@ export const GUARDS = {
         credential: (caller) => ({ headers: { 'x-auth-token': `token-of-${caller.name}` } }),
         invalid: () => ({ headers: { 'x-auth-token': 'unknown', 'x-checked': 'u0' } }),
     },
+    'auth.module': {
+        add: policy('auth', { module: { name: 'authenticate', credentialHeaders: ['x-auth-token'] } }),
+        credential: (caller) => ({ headers: { 'x-auth-token': `token-of-${caller.name}` } }),
+        invalid: () => ({ headers: { 'x-auth-token': 'unknown' } }),
+    },
     mtls: {
         fits: (slot) => slot.onListeners,
         needsTls: true,
@@ -141,6 +147,7 @@ export const ROUTE_OPTIONS = {
             route.policies.headers = { ...others, request: { ...request, secrets: [{ name: 'x-account', secret: 'upstream-key' }] } };
         },
     },
+    upstreamModifier: { fits: forwards, add: policy('upstreamModifier', { name: 'sign', options: { key: SIGNING_KEY } }) },
     mirror: {
         fits: (slot, target) => target.forwards || slot.name === 'llm',
         add: policy('mirror', (r) => ({ targets: [{ service: 'mirror' }, { service: service(r), percent: 50 }] })),

@@ -102,6 +102,8 @@ export const FILTERS = {
         const seen = new WeakSet();
         export function requestModifier(c) { seen.add(c); }
         export function responseModifier(c) { c.upstream().headers.set("x-shared", String(seen.has(c))); }`,
+    rejectSometimes: `const refuse = (c) => (Math.random() < 0.1 ? c.reject(409, "planned", "planned") : undefined);
+        export const requestModifier = refuse, responseModifier = refuse, errorHandler = refuse;`,
     throwSometimes: `const fail = () => { if (Math.random() < 0.1) throw new Error("planned"); };
         export function requestModifier() { fail(); }
         export function responseModifier() { fail(); }`,
@@ -120,4 +122,21 @@ export const HANDLERS = {
     } };`,
 };
 
-export const MODULES = { ...FILTERS, ...HANDLERS };
+// Policies select these.
+const SELECTED = {
+    authenticate: `export async function authenticate(c) {
+        const token = c.request().headers.get("x-auth-token");
+        if (Math.random() < 0.5) await nap();
+        if (token === "") return null;
+        return token.startsWith("token-of-") ? { id: token.slice("token-of-".length) } : c.reject(401, "unknown_token", "unknown token");
+    }`,
+    sign: `export async function upstreamModifier(c, q) {
+        if (Math.random() < 0.5) await nap();
+        if (Math.random() < 0.3) await q.arrayBuffer();
+        if (Math.random() < 0.03) throw new Error("planned");
+        q.headers.set("x-signature", c.options.key + " " + q.target);
+        q.onStatus([200, 503], () => (Math.random() < 0.3 ? nap() : undefined));
+    }`,
+};
+
+export const MODULES = { ...FILTERS, ...HANDLERS, ...SELECTED };

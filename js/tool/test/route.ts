@@ -80,6 +80,19 @@ function optionsOf(given: unknown): object | null {
     return { options: given.options ?? {}, optionsSchema: given.optionsSchema };
 }
 
+// Returns fields in which the modules that policies select are named by their paths.
+function withModuleNames(fields: Record<string, unknown>, path: readonly string[]): Record<string, unknown> {
+    const [key, ...rest] = path as [string, ...string[]];
+    const value = fields[key];
+    if (typeof value !== "object" || value === null) return fields;
+    return { ...fields, [key]: rest.length === 0 ? moduleName(value) : withModuleNames(value as Record<string, unknown>, rest) };
+}
+
+const SELECTED_MODULES = [
+    ["policies", "auth", "module", "name"],
+    ["policies", "upstreamModifier", "name"],
+];
+
 // --- what goes on in the test at hand ---
 
 interface Waiting {
@@ -214,7 +227,7 @@ export class Route {
         if (!Array.isArray(routes) || !routes.every((r) => r instanceof Route)) throw new TypeError("routes must be a list of results of route()");
         this.#targets = routes;
         this.#api = String(moduleApi);
-        this.#fields = path === undefined ? fields : { paths: [path], ...fields };
+        this.#fields = SELECTED_MODULES.reduce(withModuleNames, path === undefined ? fields : { paths: [path], ...fields });
         this.#services = Object.entries(services ?? {}).map(([name, given]) => ({ urls: [`http://${name}.test`], ...given, name }));
         const hasService = service !== undefined || (answers !== undefined && services === undefined);
         if (hasService || services !== undefined) this.upstream = answers instanceof Fake ? answers : new Fake(answers ?? 200);

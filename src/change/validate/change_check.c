@@ -50,7 +50,7 @@ struct check {
     struct err *error;
     struct users *users; /* one per part */
     struct namespaces namespaces;
-    bool deletes; /* some part is a deletion, or may change a collection that policies use */
+    bool deletes; /* some part is a deletion, or may change a collection or module of a policy */
     bool is_replay;
     bool puts_modules; /* some part puts a module */
     bool deletes_modules;
@@ -444,6 +444,20 @@ struct use {
     struct model_ref user;
 };
 
+/* Checks a module that the request puts, and that a policy selects with the field at path. */
+static void check_selected_module(const struct use *u, const struct change_part *put,
+                                  const char *path)
+{
+    struct err why;
+    char label[MODEL_LABEL_SIZE];
+    if (find(u->check, CHANGE_PUT, &u->user) != NULL ||
+        policies_field_at(path)->check_target(put->resource, &why) == ERR_OK)
+        return;
+    model_ref_label(&u->user, label);
+    change_check_problem(u->check->problems, put->path, "payload", "policies.%s of %s: %s", path,
+                         label, why.msg);
+}
+
 static void record_use(void *user, enum model_kind kind, const char *name, const char *path)
 {
     const struct use *u = user;
@@ -454,7 +468,8 @@ static void record_use(void *user, enum model_kind kind, const char *name, const
         used.name = str_of(own_name);
     const struct change_part *deleted = find(c, CHANGE_DELETE, &used);
     const struct change_part *put = find(c, CHANGE_PUT, &used);
-    (void)path;
+    if (put != NULL && kind == MODEL_MODULE && path[0] != '\0')
+        check_selected_module(u, put, path);
     if (deleted != NULL && !c->users[deleted - c->parts].is_reported)
         users_add(&c->users[deleted - c->parts], &u->user);
     if (put != NULL && kind == MODEL_COLLECTION &&
@@ -617,7 +632,8 @@ static void check_entry(struct check *c, size_t i)
         check_put(c, e);
     else
         check_delete(c, e, &c->users[i]);
-    c->deletes = c->deletes || e->command == CHANGE_DELETE || e->ref.kind == MODEL_COLLECTION;
+    c->deletes = c->deletes || e->command == CHANGE_DELETE || e->ref.kind == MODEL_COLLECTION ||
+                 e->ref.kind == MODEL_MODULE;
     c->deletes_modules = c->deletes_modules || change_part_is(e, CHANGE_DELETE, MODEL_MODULE);
     c->puts_modules = c->puts_modules || change_part_is(e, CHANGE_PUT, MODEL_MODULE);
     if (concerns_routes(e))

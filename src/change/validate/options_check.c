@@ -8,15 +8,18 @@
 
 #include "base/mem.h"
 #include "change/validate/change_check.h"
+#include "change/validate/change_policies.h"
 #include "codec/json/json.h"
+#include "model/policies_module.h"
 
 enum { BATCH_BYTES = 1024 * 1024, BATCH_USES = 1000, FIELD_SIZE = 48 };
 
-/* An entry of a route's modules. */
+/* An entry of a route's modules, or a module that a policy selects. */
 struct use {
     const struct change_part *part; /* NULL: the request does not change the route */
-    char *route;
+    char *route;                    /* "": the namespace's policy */
     size_t index;
+    char *section; /* of the policy; NULL: the entry at index */
 };
 
 struct batch {
@@ -72,8 +75,10 @@ static struct batch *add_batch(struct options_check *c, const struct change_part
 
 static void destroy_batch(struct batch *b)
 {
-    for (size_t i = 0; i < b->uses.n; i++)
+    for (size_t i = 0; i < b->uses.n; i++) {
         free(b->uses.v[i].route);
+        free(b->uses.v[i].section);
+    }
     vec_finish(&b->uses);
     json_decref(b->schema);
     json_decref(b->options);
@@ -121,17 +126,45 @@ static void add_use(struct options_check *c, struct batch *first, struct use use
     b->bytes += bytes;
 }
 
+struct selection {
+    struct options_check *check;
+    const struct change_part *part;
+    const char *route;
+};
+
+static void add_selected(void *user, const char *section, const char *name, json_t *options)
+{
+    const struct selection *s = user;
+    struct options_check *c = s->check;
+    for (size_t k = c->first; k < c->end; k++) {
+        struct batch *b = c->batches.v[k];
+        if ((s->part != NULL || b->part != NULL) && strcmp(name, b->module) == 0)
+            add_use(c, b, (struct use){s->part, mem_strdup(s->route), 0, mem_strdup(section)},
+                    options);
+    }
+}
+
+static void add_namespace_policies(struct options_check *c, struct change_view *v, struct str ns)
+{
+    const struct model_ref ref = {.kind = MODEL_NAMESPACE, .name = ns};
+    struct selection s = {c, if_changed(change_view_entry(v, &ref)), ""};
+    json_t *policies = s.part != NULL || c->has_changed_module ? change_policies_of(v, ns) : NULL;
+    policies_module_each(policies, add_selected, &s);
+    json_decref(policies);
+}
+
 /* A canary runs with the options of its stable module, so its schema applies to them too. */
 static void add_route(struct options_check *c, const struct change_part *part,
                       const struct model_route *r)
 {
+    policies_module_each(r->policies, add_selected, &(struct selection){c, part, r->name});
     for (size_t i = 0; i < r->modules.n; i++) {
         const char *name = r->modules.v[i];
         for (size_t k = c->first; k < c->end; k++) {
             struct batch *b = c->batches.v[k];
             if ((part != NULL || b->part != NULL) &&
                 (strcmp(name, b->module) == 0 || strcmp(name, b->version_of) == 0)) {
-                add_use(c, b, (struct use){part, mem_strdup(r->name), i},
+                add_use(c, b, (struct use){part, mem_strdup(r->name), i, NULL},
                         json_object_get(r->module_options, name));
             }
         }
@@ -144,7 +177,9 @@ static bool on_route(void *user, const struct change_view_item *item)
     if (item->part != NULL) {
         add_route(c, if_changed(item->part), &item->part->resource->route);
     } else if (c->has_changed_module) {
-        struct model_resource *r = decode_with(MODEL_ROUTE, item->value, STR("\"modules\":"));
+        struct err e;
+        struct model_resource *r =
+            model_decode_stored(MODEL_ROUTE, store_value_json(item->value), &e);
         if (r != NULL)
             add_route(c, NULL, &r->route);
         model_destroy(r);
@@ -166,13 +201,23 @@ static void collect_namespace(struct options_check *c, struct change_view *v, st
         if (b->part != NULL && b->version_of[0] != '\0')
             route_index_add_users(&users, ns, MODEL_MODULE, str_of(b->version_of));
     }
-    if (c->end > c->first)
+    if (c->end > c->first) {
         change_view_each_route(v, ns, &users, on_route, c);
+        add_namespace_policies(c, v, ns);
+    }
     vec_finish(&users);
+}
+
+static bool selects_module(const struct change_part *e)
+{
+    json_t **policies = e->command == CHANGE_PUT && !e->same ? policies_of(e->resource) : NULL;
+    return policies != NULL && policies_module_any(*policies);
 }
 
 static bool needs_check(const struct change_part *e)
 {
+    if (selects_module(e))
+        return true;
     if (change_part_is(e, CHANGE_PUT, MODEL_ROUTE))
         return !e->same && e->resource->route.modules.n > 0;
     return change_part_is(e, CHANGE_PUT, MODEL_MODULE) && !e->same &&
@@ -185,7 +230,8 @@ struct options_check *options_check_collect(struct change_view *v, const struct 
     struct options_check *c = mem_alloc(sizeof(*c));
     json_t *seen = json_object();
     for (size_t i = 0; i < n; i++) {
-        const struct str ns = parts[i].ref.ns;
+        const struct str ns =
+            parts[i].ref.kind == MODEL_NAMESPACE ? parts[i].ref.name : parts[i].ref.ns;
         if (!needs_check(&parts[i]) || json_object_getn(seen, ns.p, ns.len) != NULL)
             continue;
         (void)json_object_setn_new(seen, ns.p, ns.len, json_true());
@@ -233,14 +279,18 @@ static void add_problem(const struct options_check *c, const struct batch *b, co
     const struct change_part *blamed = use->part != NULL ? use->part : b->part;
     assert(blamed != NULL); /* add_route() skips a use of which neither side changes */
     const bool has_root = is_of_options && str_starts(text, STR("data"));
+    const bool is_route = use->route[0] != '\0';
     char field[FIELD_SIZE] = "optionsSchema";
     if (has_root)
         text = str_skip(text, STR("data").len);
-    if (use->part != NULL)
+    if (use->part != NULL && use->section != NULL)
+        (void)snprintf(field, sizeof(field), "policies.%s.options", use->section);
+    else if (use->part != NULL)
         (void)snprintf(field, sizeof(field), "modules[%zu].options", use->index);
     CHANGE_CHECK_PROBLEM_AS(c->problems, MODEL_PROBLEM_SCHEMA_VIOLATION, blamed->path, field,
-                            "route %s/%s, module %s: %s%.*s", b->ns, use->route, b->module,
-                            has_root ? "options" : "", STR_ARG(text));
+                            "%s %s%s%s, module %s: %s%.*s", is_route ? "route" : "namespace", b->ns,
+                            is_route ? "/" : "", use->route, b->module, has_root ? "options" : "",
+                            STR_ARG(text));
 }
 
 static void next(struct options_check *c);

@@ -124,6 +124,8 @@ static void describe_reference(json_t *field, enum model_kind kind)
     const char *doc = "Service in the same namespace, as NAME:PORT";
     if (kind == MODEL_SECRET)
         doc = "entry of a Secret in the same namespace, as NAME/KEY";
+    if (kind == MODEL_MODULE)
+        doc = "not available: a Policy cannot name a stored module";
     if (kind == MODEL_COLLECTION)
         doc = "Secret in the same namespace: its entry auth is an htpasswd file, and each other "
               "entry is the API key of the caller that it names";

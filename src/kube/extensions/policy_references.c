@@ -44,6 +44,8 @@ static const char *resolve(struct walk *w, enum model_kind kind, const char *tex
     const char *slash = strchr(text, '/');
     if (kind == MODEL_SERVICE)
         return resolve_service(w, text, path);
+    if (kind == MODEL_MODULE)
+        return fail(w, "Invalid", path, "a Policy cannot name a stored module");
     if (kind == MODEL_COLLECTION) {
         copy = secret_copy_credentials(w->t, w->user_ns, secret, SECRET_COPY_CALLERS);
     } else if (kind == MODEL_SECRET && slash != NULL) {

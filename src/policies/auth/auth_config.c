@@ -6,6 +6,7 @@
 #include "base/container.h"
 #include "base/mem.h"
 #include "base/time_units.h"
+#include "catalog/catalog_handler.h"
 #include "codec/base64.h"
 #include "codec/http/cookie.h"
 #include "codec/json/json.h"
@@ -33,7 +34,7 @@ static char *make_challenge(const struct auth_config *a, struct str fallback)
     if (fallback.len > 0)
         fits = fits && buf_addf(&b, "%s%.*s", b.len > 0 ? ", " : "", STR_ARG(fallback));
     /* Bearer comes last, because the token's error code is appended (RFC 6750 section 3). */
-    if (a->jwt != NULL)
+    if (a->jwt != NULL || (a->module != NULL && b.len == 0))
         fits = fits && buf_addf(&b, "%sBearer realm=\"dgate\"", b.len > 0 ? ", " : "");
     fits = fits && (a->jwt == NULL || resource_metadata_add_to_challenge(&b, a->jwt));
     assert(fits);
@@ -141,6 +142,7 @@ struct auth_config *auth_config_create(const json_t *section, struct str ns)
     const json_t *key = json_object_get(section, "key");
     const json_t *basic = json_object_get(section, "basic");
     const json_t *forward = json_object_get(section, "forward");
+    const json_t *module = json_object_get(section, "module");
     a->serial = ++serials;
     a->ns = mem_dup(ns.p, ns.len);
     a->collection = json_text_str(json_object_get(section, "credentials"));
@@ -158,6 +160,11 @@ struct auth_config *auth_config_create(const json_t *section, struct str ns)
     a->failures = policies_fields_int(section, "auth.failures");
     if (forward != NULL)
         a->forward = forward_auth_config_create(forward);
+    if (module != NULL) {
+        a->module = mem_alloc(sizeof(*a->module));
+        catalog_handler_init(a->module, SCRIPT_AUTHENTICATE, module);
+        a->module_headers = policies_fields_list(module, "auth.module.credentialHeaders");
+    }
     add_identity_headers(a, json_object_get(section, "headers"), json_object_get(forward, "take"));
     a->challenge = make_challenge(a, STR(""));
     return a;
@@ -179,6 +186,10 @@ void auth_config_destroy(struct auth_config *a)
         return;
     destroy_jwt(a->jwt);
     forward_auth_config_destroy(a->forward);
+    if (a->module != NULL)
+        catalog_handler_finish(a->module);
+    free(a->module);
+    json_decref(a->module_headers);
     free(a->key_headers);
     free(a->fields);
     free(a->ns);
@@ -190,6 +201,14 @@ bool auth_config_is_key_header(const struct auth_config *a, struct str name)
 {
     for (size_t i = 0; i < a->key_header_count; i++)
         if (str_eq_nocase(name, a->key_headers[i]))
+            return true;
+    return false;
+}
+
+bool auth_config_is_module_header(const struct auth_config *a, struct str name)
+{
+    for (size_t i = 0; a->module != NULL && i < json_array_size(a->module_headers); i++)
+        if (str_eq_nocase(name, json_text_str(json_array_get(a->module_headers, i))))
             return true;
     return false;
 }
@@ -293,6 +312,31 @@ static void scan_header(const struct auth_config *a, const struct http_header *f
     }
 }
 
+/* Returns true if another method reads the header. */
+static bool is_for_other_method(const struct auth_config *a, const struct http_header *f,
+                                struct arena *memory)
+{
+    struct auth_config_credential s = {.kind = AUTH_CONFIG_NONE};
+    scan_header(a, f, memory, &s);
+    return s.kind != AUTH_CONFIG_NONE;
+}
+
+/* The module's headers together are one credential. A repeated one is ambiguous, because the
+ * upstream may read another value than the module does. */
+static void scan_module_headers(const struct auth_config *a, const struct http_headers *headers,
+                                struct arena *memory, struct auth_config_credential *s)
+{
+    for (uint32_t i = 0; i < headers->n; i++) {
+        const struct http_header *f = &headers->v[i];
+        if (!auth_config_is_module_header(a, f->name) || is_for_other_method(a, f, memory))
+            continue;
+        const bool is_alone = (s->kind == AUTH_CONFIG_NONE || s->kind == AUTH_CONFIG_MODULE) &&
+                              http_head_find_name(headers, f->name) == f;
+        *s = (struct auth_config_credential){.kind = is_alone ? AUTH_CONFIG_MODULE
+                                                              : AUTH_CONFIG_AMBIGUOUS};
+    }
+}
+
 struct auth_config_credential auth_config_find_credential(const struct auth_config *a,
                                                           const struct http_head *head,
                                                           struct str query, struct arena *memory)
@@ -302,6 +346,8 @@ struct auth_config_credential auth_config_find_credential(const struct auth_conf
         scan_header(a, &head->headers.v[i], memory, &s);
     if (reads_query(a))
         scan_query(a, query, memory, &s);
+    if (a->module != NULL)
+        scan_module_headers(a, &head->headers, memory, &s);
     struct str cookie;
     /* A cookie may be left from an earlier visit, so it yields to any other credential. */
     if (s.kind == AUTH_CONFIG_NONE && a->jwt != NULL && a->jwt->cookie.len > 0 &&

@@ -10,6 +10,7 @@
 #include "policies/auth/jwt.h"
 
 struct authenticator;
+struct catalog_handler;
 struct forward_auth_config;
 
 /* An identity header for the upstream, and the claim that provides its value. */
@@ -56,6 +57,8 @@ struct auth_config {
     struct auth_config_jwt *jwt; /* NULL: JWT is disabled */
     struct forward_auth_config
         *forward; /* Checks requests that have none of these credentials; NULL: disabled. */
+    struct catalog_handler *module;       /* NULL: no module authenticates */
+    json_t *module_headers;               /* the names of the headers with its credential */
     const struct authenticator *fallback; /* for requests without a credential; may be NULL */
     const json_t *groups; /* the caller must be in one of them; NULL: no restriction */
     bool is_optional;
@@ -75,6 +78,9 @@ void auth_config_destroy(struct auth_config *a);
 /* Returns true if the header may carry an API key. */
 bool auth_config_is_key_header(const struct auth_config *a, struct str name);
 
+/* Returns true if the header carries the credential of the module. */
+bool auth_config_is_module_header(const struct auth_config *a, struct str name);
+
 /* Sets the authenticator for requests without a credential, unless there is one. challenge is its
  * part of WWW-Authenticate; it is copied and may be empty. */
 void auth_config_set_fallback(struct auth_config *a, const struct authenticator *fallback,
@@ -85,6 +91,7 @@ enum auth_config_kind {
     AUTH_CONFIG_KEY,
     AUTH_CONFIG_PASSWORD,
     AUTH_CONFIG_TOKEN,
+    AUTH_CONFIG_MODULE,    /* one or more of the module's headers */
     AUTH_CONFIG_AMBIGUOUS, /* more than one credential: the caller is ambiguous */
     AUTH_CONFIG_INVALID,   /* malformed */
 };

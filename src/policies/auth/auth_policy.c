@@ -32,6 +32,7 @@ static const struct authenticator *const authenticators[] = {
     [AUTH_CONFIG_KEY] = &key_auth_authenticator,
     [AUTH_CONFIG_PASSWORD] = &basic_auth_authenticator,
     [AUTH_CONFIG_TOKEN] = &jwt_auth_authenticator,
+    [AUTH_CONFIG_MODULE] = &module_auth_authenticator,
 };
 
 static void *create(const json_t *section, const struct policy_scope *scope)
@@ -39,8 +40,11 @@ static void *create(const json_t *section, const struct policy_scope *scope)
     struct auth_config *a = auth_config_create(section, scope->ns_name);
     if (a->forward != NULL)
         auth_config_set_fallback(a, &forward_auth_authenticator, STR(""));
-    scope->policy->verifies_authorization =
-        a->realm.len > 0 || a->jwt != NULL || auth_config_is_key_header(a, STR("Authorization"));
+    if (a->module != NULL)
+        auth_config_set_fallback(a, &module_auth_authenticator, STR(""));
+    scope->policy->verifies_authorization = a->realm.len > 0 || a->jwt != NULL ||
+                                            auth_config_is_key_header(a, STR("Authorization")) ||
+                                            auth_config_is_module_header(a, STR("Authorization"));
     return a;
 }
 
@@ -78,6 +82,17 @@ static enum proxy_action start(struct proxy_request *r, const struct authenticat
     return authenticator->authenticate(r, &s->credential, state);
 }
 
+/* Beside jwt, the module gets the bearer tokens that are not JWTs. */
+static bool is_opaque_token(const struct auth_config *a, const struct auth_config_credential *c)
+{
+    if (a->module == NULL || c->is_cookie || !auth_config_is_module_header(a, STR("Authorization")))
+        return false;
+    struct jwt t __attribute__((uninitialized));
+    const bool is_jwt = jwt_parse(&t, c->text);
+    jwt_finish(&t);
+    return !is_jwt;
+}
+
 static enum proxy_action authenticate(struct proxy_request *r, const void *config)
 {
     const struct auth_config *a = config;
@@ -87,9 +102,13 @@ static enum proxy_action authenticate(struct proxy_request *r, const void *confi
     const struct auth_config_credential credential =
         auth_config_find_credential(a, r->down->request, r->query, &r->down->arena);
     switch (credential.kind) {
+    case AUTH_CONFIG_TOKEN:
+        if (is_opaque_token(a, &credential))
+            return start(r, &module_auth_authenticator, &credential);
+        return start(r, authenticators[credential.kind], &credential);
     case AUTH_CONFIG_KEY:
     case AUTH_CONFIG_PASSWORD:
-    case AUTH_CONFIG_TOKEN:
+    case AUTH_CONFIG_MODULE:
         return start(r, authenticators[credential.kind], &credential);
     case AUTH_CONFIG_AMBIGUOUS:
         return authenticator_reject(r, PROXY_CODE_CREDENTIAL_AMBIGUOUS,
@@ -154,6 +173,17 @@ static bool response_headers(const struct proxy_request *r, const void *config,
            s->authenticator->response_headers(r, s->state, fields);
 }
 
+static bool put_module_headers(const struct auth_config *a, const struct http_headers *sent,
+                               policy_key_fn put, void *key)
+{
+    bool fits = true;
+    for (uint32_t i = 0; fits && i < sent->n; i++) {
+        if (auth_config_is_module_header(a, sent->v[i].name))
+            fits = put(key, sent->v[i].name) && put(key, sent->v[i].value);
+    }
+    return fits;
+}
+
 /* Adds the forwarded claims to the cache key. A forward-auth caller without a name is identified
  * only by the headers sent to the auth service. */
 static bool caller_key(const struct proxy_request *r, const void *config, policy_key_fn put,
@@ -167,6 +197,11 @@ static bool caller_key(const struct proxy_request *r, const void *config, policy
         s == NULL || s->credential.kind != AUTH_CONFIG_TOKEN || put(key, s->credential.text);
     for (size_t i = 0; fits && i < a->field_count; i++)
         fits = put(key, policy_caller_claim(r->caller, a->fields[i].claim, &r->down->arena));
+    /* A module may give one ID different rights for each credential. */
+    if (s != NULL && s->authenticator == &module_auth_authenticator) {
+        return fits && put(key, policy_caller_groups(r->caller, &r->down->arena)) &&
+               put_module_headers(a, sent, put, key);
+    }
     if (a->forward == NULL || r->caller->name.len > 0)
         return fits;
     for (uint32_t i = 0; fits && i < sent->n; i++) {
@@ -190,7 +225,7 @@ static enum policy_credential credential_at(const void *config, struct str name,
             str_eq(name, a->key_query) || (a->jwt != NULL && str_eq(name, a->jwt->query));
         return is_read && name.len > 0 ? POLICY_CREDENTIAL_WHOLE : POLICY_CREDENTIAL_NONE;
     }
-    if (auth_config_is_key_header(a, name) ||
+    if (auth_config_is_key_header(a, name) || auth_config_is_module_header(a, name) ||
         (str_eq_nocase(name, STR("Authorization")) && (a->realm.len > 0 || a->jwt != NULL)))
         return POLICY_CREDENTIAL_WHOLE;
     const bool is_named = a->forward != NULL && a->forward->send != NULL &&

@@ -8,6 +8,7 @@
 #include "model/checks.h"
 #include "model/model.h"
 #include "model/policies_checks.h"
+#include "model/policies_module.h"
 #include "model/policies_rules.h"
 #include "policies/auth/jwks_source_fields.h"
 #include "policies/policy_schemas.h"
@@ -90,12 +91,17 @@ static enum err_code check_separator(struct str text, struct err *e)
                : err_set(e, ERR_INVALID, "must be one printable ASCII character");
 }
 
+static enum err_code check_module(const struct model_resource *target, struct err *e)
+{
+    return policies_module_check(&target->module, "authenticate", e);
+}
+
 static const struct policies_field fields[] = {
     {.path = "auth",
      .type = POLICIES_SECTION,
      .is_http_guard = true,
-     .doc = "authentication by API key, basic auth, JWT, OIDC login or forward "
-            "authentication"},
+     .doc = "authentication by API key, basic auth, JWT, OIDC login, forward "
+            "authentication or a module"},
     {.path = "auth.credentials",
      .type = POLICIES_STRING,
      .max = MODEL_NAME_MAX,
@@ -357,6 +363,19 @@ static const struct policies_field fields[] = {
      .max = 60 * NS_PER_S,
      .default_value = "2s",
      .doc = "timeout of the auth request; on expiry the client gets 503"},
+    {.path = "auth.module",
+     .type = POLICIES_SECTION,
+     .since = 11,
+     .doc = "custom authentication: a module's authenticate handler identifies the caller of "
+            "requests that have no other credential"},
+    POLICIES_MODULE_FIELDS("auth.module", check_module, "authenticate"),
+    {.path = "auth.module.credentialHeaders",
+     .type = POLICIES_STRINGS,
+     .max = POLICIES_NAME_MAX,
+     .check = policies_checks_settable_header,
+     .default_value = "Authorization",
+     .since = 11,
+     .doc = "request headers that carry the module's credential"},
 };
 
 static void check_algorithms(struct policies_rules *r, const json_t *jwt)
@@ -405,6 +424,8 @@ static void check_pairs(struct policies_rules *r)
         {"auth.jwt.internalUrl", "auth.jwt.jwks", false, "has no effect with jwksUri"},
         {"auth.jwt.internalUrl", "auth.jwt.issuers", false, "cannot be combined with issuers"},
         {"auth.jwt.cookieOrigins", "auth.jwt.cookie", true, "has no effect without cookie"},
+        {"auth.module", "auth.forward", false, "cannot be combined with forward"},
+        {"auth.module", "auth.login", false, "cannot be combined with oidc"},
         {"auth.forward.groupSeparator", "auth.forward.groups", true,
          "has no effect without groups"},
         {"auth.forward.signInParam", "auth.forward.signInUrl", true,
@@ -531,9 +552,9 @@ static void check_auth(struct policies_rules *r, const json_t *auth)
     }
 
     if (key == NULL && basic == NULL && jwt == NULL && json_object_get(auth, "login") == NULL &&
-        json_object_get(auth, "forward") == NULL) {
-        policies_rules_reject(r, "auth",
-                              "needs an authentication method: key, basic, jwt, oidc or forward");
+        json_object_get(auth, "forward") == NULL && json_object_get(auth, "module") == NULL) {
+        policies_rules_reject(
+            r, "auth", "needs an authentication method: key, basic, jwt, oidc, forward or module");
     } else if ((key != NULL || basic != NULL) && json_object_get(auth, "credentials") == NULL) {
         policies_rules_reject(r, "auth.credentials",
                               "is required with key or basic: name the collection of credentials");
@@ -551,11 +572,9 @@ static void check_auth(struct policies_rules *r, const json_t *auth)
 
 static void add_guards(const json_t *auth, json_t *names)
 {
-    static const char *const methods[][2] = {{"key", "key"},
-                                             {"basic", "basic"},
-                                             {"jwt", "jwt"},
-                                             {"forward", "forward"},
-                                             {"login", "oidc"}};
+    static const char *const methods[][2] = {{"key", "key"},    {"basic", "basic"},
+                                             {"jwt", "jwt"},    {"forward", "forward"},
+                                             {"login", "oidc"}, {"module", "module"}};
     if (json_is_true(json_object_get(auth, "optional")))
         return;
     for (size_t i = 0; i < ARRAY_LEN(methods); i++) {

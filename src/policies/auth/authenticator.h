@@ -27,6 +27,7 @@ extern const struct authenticator key_auth_authenticator;
 extern const struct authenticator basic_auth_authenticator;
 extern const struct authenticator jwt_auth_authenticator;
 extern const struct authenticator forward_auth_authenticator;
+extern const struct authenticator module_auth_authenticator;
 
 /* Takes ownership of caller and attaches it to the request. Checks its groups and its rate
  * limit. */

@@ -1,11 +1,11 @@
 #include "policies/headers/secret_headers.h"
 
 #include "catalog/catalog_route.h"
-#include "catalog/catalog_service.h"
 #include "codec/json/json.h"
 #include "policies/headers/headers_schema.h"
 #include "policy/header_names.h"
 #include "policy/policy_caller.h"
+#include "proxy/forward/proxy_attempt.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_request.h"
 
@@ -23,18 +23,7 @@ bool secret_headers_owns(const json_t *list, struct str name)
 /* An upstream echoes a TRACE request (RFC 9110 section 9.3.8). fetchUpstream may choose any URL. */
 static bool may_send(const struct proxy_request *r)
 {
-    const struct upstream_url *url = r->attempt.url;
-    if (str_eq(r->method, STR("TRACE")))
-        return false;
-    if (url != &r->attempt.module_url)
-        return true;
-    for (size_t i = 0; i < r->service->url_count; i++) {
-        const struct upstream_url *own = &r->service->urls[i];
-        if (!own->is_socket && own->secure == url->secure && own->port == url->port &&
-            str_eq_nocase(own->host, url->host))
-            return true;
-    }
-    return false;
+    return !str_eq(r->method, STR("TRACE")) && proxy_attempt_is_for_service(r);
 }
 
 static enum proxy_action reject(struct proxy_request *r, struct str secret, const char *why)

@@ -15,6 +15,7 @@
 #include "node/node_segment.h"
 #include "proxy/client_ip.h"
 #include "proxy/modules/module_call.h"
+#include "proxy/proxy_error.h"
 
 enum { CLIENT_ERROR = 400, SERVER_ERROR = 500, PATH_SHOWN = 512, ERROR_BODY_MAX = 2048 };
 
@@ -113,7 +114,7 @@ static void describe_rate_limit(const struct proxy_request *r, struct request_fa
 static void describe_error(const struct proxy_request *r, struct request_failure *f)
 {
     const struct proxy_failure *e = &r->failure;
-    set_cause(f, proxy_code_name(e->code), source_of(r));
+    set_cause(f, proxy_error_code(e), source_of(r));
     f->entry.is_client_error = e->status < SERVER_ERROR;
     f->entry.name = str_eq(f->entry.source, STR("policy")) ? deciding_policy(r) : e->module;
     if (r->grpc.kind != GRPC_NONE && r->grpc.status != 0)
@@ -121,6 +122,8 @@ static void describe_error(const struct proxy_request *r, struct request_failure
     f->is_rescued = f->entry.status != 0 && f->entry.status < CLIENT_ERROR && !r->truncated;
     if (e->code == PROXY_CODE_RATE_LIMITED && str_eq(e->detail, STR("too many requests")))
         describe_rate_limit(r, f);
+    else if (e->rejection != NULL)
+        set_reason(f, "%s", e->message);
     else if (e->allow.len > 0)
         set_reason(f, "%.*s; allowed: %.*s", STR_ARG(e->detail), STR_ARG(e->allow));
     else

@@ -12,6 +12,7 @@
 #include "proxy/diagnose/request_failure.h"
 #include "proxy/modules/module_call.h"
 #include "proxy/modules/module_subrequest.h"
+#include "proxy/proxy_error.h"
 
 enum {
     MEMORY_MAX = 128 * 1024,
@@ -49,6 +50,7 @@ static const struct {
     [PROXY_REQUEST_HEADERS] = {POLICY, false, "requestHeaders"},
     [PROXY_BEFORE_UPSTREAM] = {POLICY, false, "beforeUpstream"},
     [PROXY_BALANCE] = {GATEWAY, false, "select an endpoint"},
+    [PROXY_BEFORE_ATTEMPT] = {POLICY, false, "beforeAttempt"},
     [PROXY_ATTEMPT] = {ATTEMPT, true, NULL},
     [PROXY_AWAIT] = {ATTEMPT, false, NULL},
     [PROXY_UPSTREAM_HEAD] = {GATEWAY, false, "check the response"},
@@ -172,7 +174,7 @@ static void set_outcome(const struct proxy_request *r, enum proxy_action action,
     if (has_failed(r, action)) {
         s->outcome = r->failure.status >= 500 ? "failed" : "rejected";
         s->status = r->failure.status;
-        s->code = str_of(proxy_code_name(r->failure.code));
+        s->code = str_of(proxy_error_code(&r->failure));
         s->detail = r->failure.detail;
     } else if (action == PROXY_SUSPEND || r->step == PROXY_ABORT) {
         s->outcome = "aborted";
@@ -259,7 +261,10 @@ static void add_attempt(struct proxy_request *r, struct trace_recording *t,
         set_outcome(r, action, &s);
         s.status = 0;
     } else {
-        s.outcome = r->step == PROXY_ATTEMPT || r->step == PROXY_BACKOFF ? "retried" : "failed";
+        s.outcome =
+            r->step == PROXY_BEFORE_ATTEMPT || r->step == PROXY_ATTEMPT || r->step == PROXY_BACKOFF
+                ? "retried"
+                : "failed";
         const char *why = a->timed_out ? "timed out waiting for the response"
                                        : exchange_reset_text(a->reset.code);
         const char *more = a->reset.detail;

@@ -18,6 +18,7 @@
 #include "proxy/modules/module_error.h"
 #include "proxy/modules/module_error_format.h"
 #include "proxy/modules/module_events.h"
+#include "proxy/modules/module_reject.h"
 #include "proxy/modules/proxy_modules.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_listener.h"
@@ -241,7 +242,7 @@ static struct str error_type(const struct proxy_request *r)
 enum proxy_action proxy_response_error(struct proxy_request *r)
 {
     const struct proxy_failure *f = &r->failure;
-    assert(f->status >= 400 && f->code != PROXY_CODE_NONE && f->message != NULL);
+    assert(f->status >= 400 && proxy_error_code(f)[0] != '\0' && f->message != NULL);
     proxy_request_timer_clear(r);
     proxy_attempt_cancel(r);
     if (r->down->head_sent)
@@ -252,11 +253,13 @@ enum proxy_action proxy_response_error(struct proxy_request *r)
     struct http_headers own = {0};
     struct str formatted;
     const bool is_formatted = module_error_format_render(r, &own, &formatted);
+    if (f->rejection != NULL && !module_reject_complete(r, &own, is_formatted ? NULL : &formatted))
+        return proxy_error_out_of_memory(r);
     if (!error_headers(r, own, &headers))
         headers = (struct http_headers){0};
     if (proxy_grpc_fail(r, &headers))
         return proxy_request_jump(r, PROXY_CLOSED);
-    if (is_formatted)
+    if (is_formatted || f->rejection != NULL)
         return proxy_response_send_local(r, f->status, &headers, STR("application/json"),
                                          formatted);
     /* Messages come from the gateway and the ID is a token, so nothing needs escaping. */

@@ -126,21 +126,61 @@ static uint64_t head_timeout_ms(const struct proxy_request *r)
                                                 : r->proxy->options.request_timeout_ms);
 }
 
-/* Sets the headers of the head, which shares no list with r->headers if it has secrets. */
-static bool set_headers(struct proxy_request *r, struct http_head *head)
+static bool set_all(struct http_headers *to, struct arena *a, const struct http_headers *from)
 {
-    const struct http_headers *secrets = r->attempt.secrets;
-    struct arena *a = &r->down->arena;
     bool ok = true;
-    head->headers = secrets == NULL ? r->headers : (struct http_headers){0};
-    for (uint32_t i = 0; secrets != NULL && i < r->headers.n; i++)
-        ok = ok && http_head_add(&head->headers, a, r->headers.v[i].name, r->headers.v[i].value);
-    for (uint32_t i = 0; secrets != NULL && i < secrets->n; i++)
-        ok = ok && http_head_set(&head->headers, a, secrets->v[i].name, secrets->v[i].value);
+    for (uint32_t i = 0; ok && from != NULL && i < from->n; i++)
+        ok = http_head_set(to, a, from->v[i].name, from->v[i].value);
     return ok;
 }
 
-static bool build_head(struct proxy_request *r, struct http_head *head)
+/* Sets headers that share no list with r->headers. Each attempt has its own traceparent. */
+static bool set_private_headers(struct proxy_request *r, struct http_head *head)
+{
+    const struct proxy_attempt *attempt = &r->attempt;
+    const struct http_headers *from = attempt->headers != NULL ? attempt->headers : &r->headers;
+    struct arena *a = &r->down->arena;
+    bool ok = true;
+    for (uint32_t i = 0; ok && i < from->n; i++)
+        ok = http_head_add(&head->headers, a, from->v[i].name, from->v[i].value);
+    for (uint32_t i = 0; ok && attempt->headers != NULL && i < r->headers.n; i++) {
+        const struct http_header *f = &r->headers.v[i];
+        if (proxy_attempt_is_trace_header(r, f->name))
+            ok = http_head_add(&head->headers, a, f->name, f->value);
+    }
+    return ok && set_all(&head->headers, a, attempt->secrets);
+}
+
+static bool set_headers(struct proxy_request *r, struct http_head *head)
+{
+    if (r->attempt.secrets != NULL || r->attempt.headers != NULL)
+        return set_private_headers(r, head);
+    head->headers = r->headers;
+    return true;
+}
+
+bool proxy_attempt_is_trace_header(const struct proxy_request *r, struct str name)
+{
+    return r->trace != NULL &&
+           (str_eq_nocase(name, STR("traceparent")) || str_eq_nocase(name, STR("tracestate")));
+}
+
+bool proxy_attempt_is_for_service(const struct proxy_request *r)
+{
+    const struct upstream_url *url = r->attempt.url;
+    if (url != &r->attempt.module_url)
+        return true;
+    for (size_t i = 0; i < r->service->url_count; i++) {
+        const struct upstream_url *own = &r->service->urls[i];
+        if (!own->is_socket && own->secure == url->secure && own->port == url->port &&
+            str_eq_nocase(own->host, url->host))
+            return true;
+    }
+    return false;
+}
+
+__attribute__((always_inline)) static inline bool describe(struct proxy_request *r,
+                                                           struct http_head *head)
 {
     const struct http_head *received = r->down->request;
     const struct upstream_url *url = r->attempt.url;
@@ -158,8 +198,18 @@ static bool build_head(struct proxy_request *r, struct http_head *head)
     if (r->upstream_host.len > 0)
         head->authority = r->upstream_host;
     proxy_upload_set_framing(r, head);
-    if (!proxy_headers_complete(r) ||
-        !upstream_url_target(&r->down->arena, url, r->upstream_path, query, &head->target))
+    return proxy_headers_complete(r) &&
+           upstream_url_target(&r->down->arena, url, r->upstream_path, query, &head->target);
+}
+
+bool proxy_attempt_describe(struct proxy_request *r, struct http_head *head)
+{
+    return describe(r, head);
+}
+
+static bool build_head(struct proxy_request *r, struct http_head *head)
+{
+    if (!describe(r, head))
         return false;
     r->attempt.target = head->target;
     if (!proxy_trace_attempt_begin(r))
@@ -314,6 +364,12 @@ static bool is_safe_to_retry(const struct proxy_request *r)
     return proxy_upload_is_replayable(r) && (why->unsent || http_head_method_idempotent(r->method));
 }
 
+static enum proxy_action start_again(struct proxy_request *r)
+{
+    return proxy_request_jump(r, policy_has(r->policy, POLICY_BEFORE_ATTEMPT) ? PROXY_BEFORE_ATTEMPT
+                                                                              : PROXY_ATTEMPT);
+}
+
 /* Starts a retry. failed is the URL of the previous attempt. */
 static enum proxy_action retry(struct proxy_request *r, struct str failed, const char *why)
 {
@@ -324,7 +380,7 @@ static enum proxy_action retry(struct proxy_request *r, struct str failed, const
               (unsigned)a->retries, STR_ARG(failed), why);
     const uint64_t ms = proxy_retry_delay_ms(r);
     if (ms == 0)
-        return proxy_request_jump(r, PROXY_ATTEMPT);
+        return start_again(r);
     proxy_request_timer_set(r, ms);
     return proxy_request_jump(r, PROXY_BACKOFF);
 }
@@ -344,11 +400,11 @@ static enum proxy_action on_failure(struct proxy_request *r)
     proxy_request_timer_clear(r);
     if (follows_goaway(r) && is_safe_to_retry(r)) {
         a->goaway_retries++;
-        return proxy_request_jump(r, PROXY_ATTEMPT);
+        return start_again(r);
     }
     if (a->reset.stale && a->stale_retries < STALE_RETRIES_MAX && is_safe_to_retry(r)) {
         a->stale_retries++;
-        return proxy_request_jump(r, PROXY_ATTEMPT);
+        return start_again(r);
     }
     proxy_request_count(r, PROXY_COUNTER_UPSTREAM_ERRORS);
     proxy_balancer_on_failure(r);
@@ -411,7 +467,7 @@ enum proxy_action proxy_attempt_backoff(struct proxy_request *r)
     if (!r->timer_fired)
         return PROXY_SUSPEND;
     proxy_request_timer_clear(r);
-    return proxy_request_jump(r, PROXY_ATTEMPT);
+    return start_again(r);
 }
 
 static enum proxy_code code_of(const struct proxy_attempt *a)

@@ -47,4 +47,15 @@ void proxy_attempt_expire(struct proxy_request *r);
 void proxy_attempt_end(struct proxy_request *r, enum exchange_reset_code code);
 void proxy_attempt_cancel(struct proxy_request *r);
 
+/* Completes r->headers, and sets all but the headers of the next attempt's head. Returns false at
+ * the arena's limit. */
+bool proxy_attempt_describe(struct proxy_request *r, struct http_head *head)
+    __attribute__((warn_unused_result));
+
+/* Returns true for a header that tracing sets when the attempt starts. */
+bool proxy_attempt_is_trace_header(const struct proxy_request *r, struct str name);
+
+/* Returns false if fetchUpstream has chosen a server that is not one of the service's. */
+bool proxy_attempt_is_for_service(const struct proxy_request *r);
+
 #endif

@@ -12,7 +12,7 @@
 
 enum {
     TEXT_MAX = 1024 * 1024,
-    MESSAGE_MAX = 4096,
+    MESSAGE_MAX = 8192,
     NO_IDLE_TIMEOUT_MS = 7 * 24 * 60 * 60 * 1000,
 };
 
@@ -266,7 +266,7 @@ static bool add_status(struct proxy_request *r, struct http_headers *to)
                     arena_copy(a, buf_str(&text), &message) &&
                     http_head_add(to, a, STR("grpc-status"), status) &&
                     http_head_add(to, a, STR("grpc-message"), message) &&
-                    http_head_add(to, a, STR(PROXY_CODE_HEADER), str_of(proxy_code_name(f->code)));
+                    http_head_add(to, a, STR(PROXY_CODE_HEADER), str_of(proxy_error_code(f)));
     buf_finish(&text);
     return ok;
 }

@@ -185,6 +185,8 @@ const struct http_headers *proxy_headers_trailers(struct proxy_request *r,
     }
     for (uint32_t i = 0; r->script != NULL && i < r->script->claimed_headers.n; i++)
         header_names_remove(kept, r->script->claimed_headers.v[i].name);
+    for (uint32_t i = 0; r->attempt.claimed != NULL && i < r->attempt.claimed->n; i++)
+        header_names_remove(kept, r->attempt.claimed->v[i].name);
     return kept->n > 0 ? kept : NULL;
 }
 

@@ -82,7 +82,8 @@ static enum proxy_action reject(struct proxy_request *r, const struct node_break
     return f.message != NULL ? module_error_fail(r, &f) : proxy_error_out_of_memory(r);
 }
 
-bool module_breaker_reject(struct proxy_request *r, uint64_t *probe, enum proxy_action *action)
+bool module_breaker_reject_program(struct proxy_request *r, uint64_t fingerprint, uint64_t *probe,
+                                   enum proxy_action *action)
 {
     struct node_segment *node = r->proxy->options.node;
     if (node == NULL || !node_breakers_any_tripped(node_segment_breakers(node)))
@@ -90,7 +91,7 @@ bool module_breaker_reject(struct proxy_request *r, uint64_t *probe, enum proxy_
     struct node_breakers *s = node_segment_breakers(node);
     struct node_breakers_info info;
     const uint64_t now = (uint64_t)now_wall_ms();
-    const uint64_t key = key_of(r->route, s);
+    const uint64_t key = fingerprint != 0 ? fingerprint : key_of(r->route, s);
     const uint64_t client =
         node_segment_key(node, NODE_BREAKERS_CLIENT, module_breaker_client(r), (struct str){0});
     if (!node_breakers_get(s, node_breakers_client_key(key, client), now, &info)) {
@@ -113,8 +114,12 @@ void module_breaker_end_probe(struct proxy_request *r)
         r->failure.status != 0 && (r->failure.code == PROXY_CODE_MODULE_CPU_LIMIT ||
                                    r->failure.code == PROXY_CODE_MODULE_OVERLOADED);
     r->modules->probe = 0;
-    if (r->script == NULL || r->response.status == 0 || is_stopped)
-        return;
+    if (r->script != NULL && r->response.status != 0 && !is_stopped)
+        module_breaker_enable(r, key);
+}
+
+void module_breaker_enable(const struct proxy_request *r, uint64_t key)
+{
     if (node_breakers_end_probe(node_segment_breakers(r->proxy->options.node), key,
                                 (uint64_t)now_wall_ms())) {
         log_info("proxy", "the modules of route %s/%s are enabled again: a probe succeeded",

@@ -10,9 +10,20 @@
  * network. The result is valid as long as r. */
 struct str module_breaker_client(struct proxy_request *r);
 
-/* If the route is disabled for the request's client, rejects the request with 503, sets *action and
+/* If the program is disabled for the request's client, rejects the request with 503, sets *action and
  * returns true. If the request may pass as a probe, sets *probe for proxy_modules.probe. */
-bool module_breaker_reject(struct proxy_request *r, uint64_t *probe, enum proxy_action *action);
+bool module_breaker_reject_program(struct proxy_request *r, uint64_t fingerprint, uint64_t *probe,
+                                   enum proxy_action *action);
+
+/* The same for the route's chain. */
+static inline bool module_breaker_reject(struct proxy_request *r, uint64_t *probe,
+                                         enum proxy_action *action)
+{
+    return module_breaker_reject_program(r, 0, probe, action);
+}
+
+/* Enables a program after a successful probe. */
+void module_breaker_enable(const struct proxy_request *r, uint64_t key);
 
 void module_breaker_end_probe(struct proxy_request *r);
 

@@ -101,6 +101,10 @@ enum proxy_action module_buffer_request(struct proxy_request *r)
 void module_buffer_request_data(struct proxy_request *r, struct str data)
 {
     struct proxy_upload *u = &r->upload;
+    if (r->step != PROXY_BUFFER_REQUEST) { /* a policy reads the body, and checks its size */
+        u->over_limit = u->over_limit || !buf_add(&u->buffer, data);
+        return;
+    }
     body_budget_progress(r->modules->claim, data.len);
     if (data.len > script_program_body_max(r->program) - u->buffer.len ||
         !buf_add(&u->buffer, data))
@@ -113,7 +117,7 @@ void module_buffer_release_request(struct proxy_request *r)
 {
     struct proxy_upload *u = &r->upload;
     struct proxy_modules *m = r->modules;
-    if (!u->buffered || !u->end_sent)
+    if (m == NULL || !u->buffered || !u->end_sent)
         return;
     buf_finish(&u->buffer);
     buf_finish(&m->sent_bodies[SCRIPT_REQUEST_BODY]);

@@ -6,6 +6,7 @@
 #include "codec/json/json.h"
 #include "model/model.h"
 #include "proxy/forward/proxy_headers.h"
+#include "proxy/proxy_error.h"
 
 enum { BODY_MAX = 64 * 1024, STATUS_SIZE = 8 };
 
@@ -40,7 +41,7 @@ static json_t *case_of(const json_t *cases, const struct proxy_failure *f)
     char status[STATUS_SIZE];
     (void)snprintf(status, sizeof(status), "%u", (unsigned)f->status);
     const char status_class[] = {status[0], 'x', 'x', '\0'};
-    json_t *found = json_object_get(cases, proxy_code_name(f->code));
+    json_t *found = json_object_get(cases, proxy_error_code(f));
     if (found == NULL)
         found = json_object_get(cases, status);
     return found != NULL ? found : json_object_get(cases, status_class);
@@ -71,7 +72,7 @@ static bool render_body(struct proxy_request *r, const json_t *format, struct st
     const struct proxy_failure *f = &r->failure;
     json_t *values =
         json_pack("{s:s, s:s, s:i, s:o, s:O?}", "{message}", f->message, "{code}",
-                  proxy_code_name(f->code), "{status}", (int)f->status, "{requestId}",
+                  proxy_error_code(f), "{status}", (int)f->status, "{requestId}",
                   json_text_string(r->id), "{type}", case_of(json_object_get(format, "types"), f));
     json_t *body = fill(json_object_get(format, "body"), values);
     struct buf text;

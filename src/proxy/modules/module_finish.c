@@ -11,6 +11,7 @@
 #include "proxy/modules/module_call.h"
 #include "proxy/modules/module_events.h"
 #include "proxy/observe/proxy_access_log.h"
+#include "proxy/proxy_error.h"
 
 enum { OUTCOME_SIZE = 256 + MODULE_EVENTS_REPORT_SIZE };
 
@@ -115,7 +116,7 @@ void module_finish_run(struct proxy_request *r)
                    (unsigned)r->response.status, (unsigned long long)r->upload.received,
                    (unsigned long long)proxy_access_log_body_sent(r),
                    (unsigned long long)(r->times.duration_ns / NS_PER_US), reason_of(r),
-                   r->failure.status != 0 ? proxy_code_name(r->failure.code) : "",
+                   r->failure.status != 0 ? proxy_error_code(&r->failure) : "",
                    has_passed ? "true" : "false", events);
     script_finish_begin(f->run, str_of(f->outcome), release, f);
 }

@@ -5,6 +5,7 @@
 #include "proxy/modules/module_bodies.h"
 #include "proxy/modules/module_call.h"
 #include "proxy/modules/module_events.h"
+#include "proxy/modules/module_reject.h"
 #include "proxy/modules/module_retry.h"
 #include "proxy/modules/proxy_modules.h"
 #include "proxy/proxy_error.h"
@@ -142,7 +143,7 @@ enum proxy_action module_response_apply(struct proxy_request *r)
     if (m->is_retrying)
         return module_retry_restart(r);
     if (m->outcome.responded)
-        return proxy_request_jump(r, PROXY_MODULE_RESPONSE);
+        return module_reject_or_respond(r);
     if (r->attempt.failed) {
         proxy_request_count(r, PROXY_COUNTER_UPSTREAM_ERRORS);
         return proxy_attempt_raise(r);

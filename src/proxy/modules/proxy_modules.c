@@ -17,6 +17,7 @@
 #include "proxy/modules/module_events.h"
 #include "proxy/modules/module_finish.h"
 #include "proxy/modules/module_memory.h"
+#include "proxy/modules/module_reject.h"
 #include "proxy/modules/module_retry.h"
 #include "proxy/modules/module_subrequest.h"
 #include "proxy/modules/proxy_program.h"
@@ -37,7 +38,7 @@ static bool decode(struct arena *a, struct str *s)
     return ok;
 }
 
-static bool set_params(struct proxy_request *r, struct script_exchange *x)
+bool proxy_modules_set_params(struct proxy_request *r, struct script_exchange *x)
 {
     struct arena *a = &r->down->arena;
     if (r->param_count == 0)
@@ -98,6 +99,7 @@ void proxy_modules_reset_exchange(struct proxy_request *r)
     x->default_timeout_ms = 0;
     x->response_status = 0;
     x->response_sent = false;
+    x->rejection = NULL;
     x->response_headers.n = 0;
     proxy_modules_show_service(r);
 }
@@ -138,7 +140,7 @@ static bool fill_exchange(struct proxy_request *r)
         x->request_body.bytes = buf_str(&r->upload.buffer);
     }
     x->request_body.coding = module_bodies_coding(&r->headers);
-    return set_params(r, x);
+    return r->param_count == 0 || proxy_modules_set_params(r, x);
 }
 
 static bool begin_run(struct proxy_request *r)
@@ -231,7 +233,7 @@ enum proxy_action proxy_modules_request_modified(struct proxy_request *r)
     if (m->outcome.status != SCRIPT_OK)
         return module_call_failed(r, PROXY_CODE_MODULE_FAILED, "module failed");
     if (m->outcome.responded)
-        return proxy_request_jump(r, PROXY_MODULE_RESPONSE);
+        return module_reject_or_respond(r);
     if (!apply_changes(r))
         return reject_request(r);
     r->modules->has_passed_modifiers = true;
@@ -252,7 +254,7 @@ enum proxy_action proxy_modules_upstream_fetched(struct proxy_request *r)
     if (m->outcome.status != SCRIPT_OK)
         return module_call_failed(r, PROXY_CODE_MODULE_FAILED, "module failed");
     if (m->outcome.responded)
-        return proxy_request_jump(r, PROXY_MODULE_RESPONSE);
+        return module_reject_or_respond(r);
     if (!apply_changes(r))
         return reject_request(r);
     if (m->outcome.text.len == 0)
@@ -307,7 +309,7 @@ enum proxy_action proxy_modules_handled(struct proxy_request *r)
         return module_call_failed(r, PROXY_CODE_MODULE_FAILED, "module failed");
     if (!m->outcome.responded && m->x.response_status == 0)
         m->x.response_status = 204;
-    return proxy_request_jump(r, PROXY_MODULE_RESPONSE);
+    return module_reject_or_respond(r);
 }
 
 enum proxy_action proxy_modules_error_handler(struct proxy_request *r)
@@ -334,7 +336,7 @@ enum proxy_action proxy_modules_error_handled(struct proxy_request *r)
     if (m->outcome.status == SCRIPT_OK && m->is_retrying)
         return module_retry_restart(r);
     if (m->outcome.status == SCRIPT_OK)
-        return m->outcome.responded ? proxy_request_jump(r, PROXY_MODULE_RESPONSE) : PROXY_NEXT;
+        return m->outcome.responded ? module_reject_or_respond(r) : PROXY_NEXT;
     return module_call_failed(r, PROXY_CODE_ERROR_HANDLER_FAILED, "errorHandler failed");
 }
 

@@ -41,4 +41,8 @@ void proxy_modules_end(struct proxy_request *r);
 /* Releases all module state of the request. r->modules may be NULL. */
 void proxy_modules_finish(struct proxy_request *r);
 
+/* Gives x the decoded path parameters. Returns false at the arena's limit. */
+bool proxy_modules_set_params(struct proxy_request *r, struct script_exchange *x)
+    __attribute__((warn_unused_result));
+
 #endif

@@ -8,6 +8,7 @@
 #include "model/model.h"
 #include "proxy/client_ip.h"
 #include "proxy/proxy_backend.h"
+#include "proxy/proxy_error.h"
 #include "proxy/proxy_spans.h"
 
 enum { SPANS_MAX = 32, SHARE_ALL = 1000000 };
@@ -199,7 +200,7 @@ void proxy_trace_end(struct proxy_request *r)
         .pattern = t->pattern,
         .secure = client_ip_secure(r),
         .version = r->down->request->version,
-        .code = r->failure.code != PROXY_CODE_NONE ? proxy_code_name(r->failure.code) : NULL,
+        .code = r->failure.status != 0 ? proxy_error_code(&r->failure) : NULL,
         .client = client_ip_address(r),
         .id = r->id,
         .ns = str_of(route != NULL ? route->ns : NULL),

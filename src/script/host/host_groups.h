@@ -17,6 +17,7 @@ extern const struct host_function host_metrics_functions[];
 extern const struct host_function host_quota_functions[];
 extern const struct host_function host_trial_functions[];
 extern const struct host_function host_fetch_functions[];
+extern const struct host_function host_reject_functions[];
 extern const struct host_function host_route_functions[];
 extern const struct host_function host_stream_functions[];
 extern const struct host_function host_collector_functions[];

@@ -14,7 +14,7 @@ import { BIG, fieldsOf, fromText, groupsOf, toText, valueAt, withValues } from '
 
 const NAME = 'sample';
 const URL = 'http://127.0.0.1:1';
-const SOURCE = 'export const requestModifier = () => {}; export const scheduled = () => {};';
+const SOURCE = 'export const requestModifier = () => {}; export const scheduled = () => {}, authenticate = () => null, upstreamModifier = () => {};';
 let gateway, browser, page, schemas, ca, pem, port;
 
 const api = async (method, path, body) => {
@@ -66,6 +66,7 @@ const policyNeeds = () => [
     [/^auth\.forward/, forward],
     [/^auth\.forward\.groupSeparator/, { ...forward, 'auth.forward.groups': 'X-Sample' }],
     [/^auth\.login/, { 'auth.login.issuer': URL, 'auth.login.clientId': 'gateway' }],
+    [/^auth\.module/, { 'auth.module.name': 'other' }],
     [/^cors/, { 'cors.origins': ['https://app.example'] }],
     [/^cors\.anyOrigin/, { 'cors.origins': ['*'], 'cors.credentials': true, 'cors.anyOriginWithCredentials': true }],
     [/^headers/, { 'headers.request.remove': ['X-Old'], 'headers.response.remove': ['X-Old'] }],
@@ -82,6 +83,7 @@ const policyNeeds = () => [
     [/^rewrite/, { 'rewrite.host': 'new.example', 'rewrite.query.remove': ['old'] }],
     [/^split/, { 'split.service': 'other', 'split.share': 5 }],
     [/^static/, { 'static.root': ca.dir, 'static.fallback': '/index.html' }],
+    [/^upstreamModifier/, { 'upstreamModifier.name': 'other' }],
     [/^validate/, { 'validate.body': { type: 'object' } }],
     [/^validate\.separators/, { 'validate.query': { type: 'object' } }],
 ];

@@ -191,7 +191,7 @@ test('the manual has every section and field', () => withGateway({}, async (gate
         for (const path of paths(either.anyOf[0], [])) {
             // Each authentication method has its own page.
             const [, method, field] = (section === 'auth' && /^(\w+)\.(.+)/.exec(path)) || [path, undefined, path];
-            const page = method === undefined ? section : `auth-${method === 'login' ? 'oidc' : method}`;
+            const page = method === undefined ? section.replace(/[A-Z]/g, (c) => `-${c.toLowerCase()}`) : `auth-${method === 'login' ? 'oidc' : method}`;
             const names = readFileSync(`docs/reference/policies/${page}.md`, 'utf8').match(/^\| [^|]*/gm).join();
             assert.ok(names.includes(`\`${field}\``), `${section}: ${path} is missing`);
         }

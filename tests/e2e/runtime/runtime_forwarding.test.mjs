@@ -1,4 +1,4 @@
-// Services, retries, JSON members and events in the tests that dgate-runtime runs.
+// Services, retries, JSON members, events and the handlers of policies in the tests that dgate-runtime runs.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -31,6 +31,30 @@ test('dgate/test runs the llm policy and a copy of its module, with fake service
             expect(await metrics.value("llm_tokens_total", { target: "b/n" })).toBe(21);
         });
         it("rejects an invalid service", () => expect(route([], { services: { a: { retires: 1 } } }).get("/")).rejects.toThrow("retires"));`);
+    const { status, stdout, stderr } = spawnSync(join(BIN, 'dgate-runtime'), ['test', '--timeout', '30000', dir], { encoding: 'utf8' });
+    assert.equal(status, 0, stdout + stderr);
+    assert.equal(stdout.match(/^ok /gm).length, 3);
+});
+
+test('dgate/test runs ctx.reject() and the handlers that policies select', (t) => {
+    const dir = temporaryDirectory();
+    t.after(() => rmSync(dir, { recursive: true }));
+    writeFileSync(join(dir, 'both.ts'), `export function authenticate(ctx) {
+            const id = ctx.request().headers.get("Authorization");
+            return id === ctx.options.user ? { id } : ctx.reject(401, "unknown_user", "who?");
+        }
+        export async function upstreamModifier(ctx, request) {
+            request.headers.set("X-Signed", [ctx.caller().name, request.url, (await request.arrayBuffer()).byteLength].join());
+        }`);
+    writeFileSync(join(dir, 'both.test.ts'), `import { expect, it, route } from "dgate/test";
+        import * as both from "./both";
+        const r = route([], { upstream: 200, policies: { auth: { module: { name: both, options: { user: "ada" } } }, upstreamModifier: { name: "./both.ts" } } });
+        it("rejects", async () => expect((await r.get("/")).json().code).toBe("unknown_user"));
+        it("signs", async () => {
+            await r.post("/a", "body", { headers: { Authorization: "ada" } });
+            expect(r.forwarded[0].headers.get("X-Signed")).toBe("ada,http://upstream.test/a,4");
+        });
+        it("needs the file", () => expect(route([], { policies: { auth: { module: { name: "./none.ts" } } } }).get("/")).rejects.toThrow("none.ts"));`);
     const { status, stdout, stderr } = spawnSync(join(BIN, 'dgate-runtime'), ['test', '--timeout', '30000', dir], { encoding: 'utf8' });
     assert.equal(status, 0, stdout + stderr);
     assert.equal(stdout.match(/^ok /gm).length, 3);

@@ -288,7 +288,7 @@ spec:
                     minimum: 0
                     maximum: 100
               auth:
-                description: authentication by API key, basic auth, JWT, OIDC login or forward authentication
+                description: authentication by API key, basic auth, JWT, OIDC login, forward authentication or a module
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
                 properties:
@@ -501,6 +501,28 @@ spec:
                           maxLength: 100
                       requestHeaders:
                         description: 'request headers to send to the auth service (default: all)'
+                        type: array
+                        minItems: 1
+                        maxItems: 256
+                        items:
+                          type: string
+                          maxLength: 100
+                  module:
+                    description: 'custom authentication: a module''s authenticate handler identifies the caller of requests that have no other credential'
+                    type: object
+                    required:
+                    - name
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      name:
+                        description: 'not available: a Policy cannot name a stored module'
+                        type: string
+                        maxLength: 100
+                      options:
+                        description: 'the module''s ctx.options, which its optionsSchema checks (default: none)'
+                        x-kubernetes-preserve-unknown-fields: true
+                      credentialHeaders:
+                        description: 'request headers that carry the module''s credential (default: Authorization)'
                         type: array
                         minItems: 1
                         maxItems: 256
@@ -869,6 +891,20 @@ spec:
                   revalidate:
                     description: 'the longest time that a worker serves a file without looking it up again; 0s: look it up for each request (default: 250ms)'
                     type: string
+              upstreamModifier:
+                description: 'request signing and upstream credentials: a module''s upstreamModifier handler sets the headers of each attempt'
+                type: object
+                required:
+                - name
+                x-kubernetes-preserve-unknown-fields: true
+                properties:
+                  name:
+                    description: 'not available: a Policy cannot name a stored module'
+                    type: string
+                    maxLength: 100
+                  options:
+                    description: 'the module''s ctx.options, which its optionsSchema checks (default: none)'
+                    x-kubernetes-preserve-unknown-fields: true
               cache:
                 description: HTTP caching of upstream responses
                 type: object

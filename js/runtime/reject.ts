@@ -1,0 +1,23 @@
+// ctx.reject(): the gateway responds with its own error format, and the module's code.
+
+import { Fields, Headers } from "./fields";
+import { host, Side } from "./host";
+
+const CODE = /^[a-z][a-z0-9_]{0,63}$/;
+const MESSAGE_MAX = 512;
+const NOT_TEXT = /[\p{Cc}\p{Cs}]/gu; // control characters and lone surrogates
+
+const REJECTION = Object.freeze({});
+
+export function reject(handle: number, status: unknown, code: unknown, message: unknown, headers: unknown): object {
+    if (typeof status !== "number" || !Number.isInteger(status) || status < 400 || status > 599)
+        throw new RangeError(`ctx.reject(): the status must be a number from 400 to 599, not ${String(status)}`);
+    if (typeof code !== "string" || !CODE.test(code))
+        throw new TypeError('ctx.reject(): the code must have 1 to 64 lower-case letters, digits and "_", and begin with a letter');
+    if (typeof message !== "string" || message === "") throw new TypeError("ctx.reject(): the message must be a string that is not empty");
+    const given = headers === undefined ? undefined : new Headers(headers as Headers);
+    host.reject(handle, status, code, message.slice(0, MESSAGE_MAX).replace(NOT_TEXT, " "));
+    const fields = new Fields(handle, Side.Response);
+    given?.forEach((value, name) => (name === "set-cookie" ? fields.add(name, value) : fields.set(name, value)));
+    return REJECTION;
+}

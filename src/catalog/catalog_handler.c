@@ -1,0 +1,109 @@
+#include "catalog/catalog_handler.h"
+
+#include <stdlib.h>
+
+#include "base/container.h"
+#include "base/mem.h"
+#include "base/now.h"
+#include "base/time_units.h"
+#include "catalog/catalog.h"
+#include "codec/json/json.h"
+#include "script/script_reload.h"
+
+enum { DOUBLINGS_MAX = 6 };
+
+void catalog_handler_init(struct catalog_handler *h, enum script_function function,
+                          const json_t *section)
+{
+    *h = (struct catalog_handler){.function = function,
+                                  .module = json_text_member(section, "name"),
+                                  .options = json_object_get(section, "options")};
+}
+
+void catalog_handler_finish(struct catalog_handler *h)
+{
+    struct script_program *program = h->program;
+    ilist_remove(&h->node);
+    free(h->ns);
+    free(h->link_error);
+    h->ns = NULL;
+    h->link_error = NULL;
+    h->program = NULL;
+    h->start_retries = 0;
+    script_program_unref(program);
+}
+
+void catalog_handler_unlink(struct ilist *handlers, struct str ns, struct str module)
+{
+    ilist_for_each_safe (n, next, handlers) {
+        struct catalog_handler *h = container_of(n, struct catalog_handler, node);
+        if ((module.len == 0 || str_eq(module, h->module)) &&
+            (ns.len == 0 || str_eq(ns, str_of(h->ns))))
+            catalog_handler_finish(h);
+    }
+}
+
+/* Drops a failed start after a pause, which doubles each time. */
+static void retry_failed_start(struct catalog_handler *h)
+{
+    const uint32_t retries = h->start_retries;
+    const uint64_t failed_ns =
+        h->program != NULL ? script_start_failed_ns(h->program) : h->link_failed_ns;
+    if (now_mono_ns() - failed_ns < (uint64_t)NS_PER_S << retries)
+        return;
+    catalog_handler_finish(h);
+    h->start_retries = retries < DOUBLINGS_MAX ? retries + 1 : retries;
+}
+
+/* Creates or reloads the program. The route may also list the module, with other options. */
+static struct script_program *load(struct catalog_handler *h, struct script_vm *vm,
+                                   const struct model_route *route,
+                                   const struct model_module *stored, struct err *e)
+{
+    struct model_route plain = *route;
+    struct model_module module = *stored;
+    const struct model_module *list = &module;
+    plain.module_options = NULL;
+    module.compiled = json_copy(stored->compiled);
+    (void)json_object_set_new(module.compiled, "handler",
+                              json_text_string(script_function_name(h->function)));
+    if (h->options != NULL)
+        (void)json_object_set(module.compiled, "options", h->options);
+    struct script_program *program =
+        h->program != NULL ? script_reload_step(&h->program, &plain, &list, 1) : NULL;
+    if (program == NULL && script_program_create(vm, &plain, &list, 1, &h->program, e) == ERR_OK) {
+        program = h->program;
+        h->fingerprint = script_program_fingerprint(&plain, &list, 1);
+    }
+    json_decref(module.compiled);
+    return program;
+}
+
+struct script_program *catalog_handler_link(struct catalog_handler *h, struct catalog *c,
+                                            const struct model_route *route, struct err *e)
+{
+    if (h->program != NULL ? script_start_error(h->program) != NULL : h->link_error != NULL)
+        retry_failed_start(h);
+    if (h->program != NULL && !script_reload_is_needed(h->program))
+        return h->program;
+    if (h->link_error != NULL) {
+        *e = *h->link_error;
+        return NULL;
+    }
+    const struct model_module *module = catalog_find_module(c, str_of(route->ns), h->module);
+    struct script_program *program =
+        module != NULL ? load(h, catalog_vm(c), route, module, e) : NULL;
+    if (module == NULL)
+        (void)err_set(e, ERR_NOT_FOUND, "module %.*s does not exist", STR_ARG(h->module));
+    if (h->ns == NULL) {
+        h->ns = mem_strdup(route->ns);
+        ilist_push(catalog_handlers(c), &h->node);
+    }
+    if (program == NULL) {
+        log_error("proxy", "route %s/%s: %s", route->ns, route->name, e->msg);
+        h->link_error = mem_alloc(sizeof(*h->link_error));
+        *h->link_error = *e;
+        h->link_failed_ns = now_mono_ns();
+    }
+    return program;
+}

@@ -1,0 +1,202 @@
+#include "proxy/modules/module_handler.h"
+
+#include "catalog/catalog_handler.h"
+#include "catalog/catalog_route.h"
+#include "policy/policy_caller.h"
+#include "proxy/client_ip.h"
+#include "proxy/forward/proxy_mtls.h"
+#include "proxy/modules/module_breaker.h"
+#include "proxy/modules/module_error.h"
+#include "proxy/modules/module_reject.h"
+#include "proxy/modules/proxy_modules.h"
+#include "proxy/observe/proxy_trace.h"
+#include "proxy/proxy_error.h"
+#include "script/script_reload.h"
+
+enum { ERROR_TEXT_MAX = 4096, SPARE_HEADERS = 8 };
+
+static enum proxy_action fail(struct module_handler *h, struct str detail, enum script_limit limit)
+{
+    struct proxy_request *r = h->request;
+    const bool is_auth = h->config->function == SCRIPT_AUTHENTICATE;
+    struct proxy_failure f = {
+        .code = is_auth ? PROXY_CODE_AUTH_MODULE_FAILED : PROXY_CODE_UPSTREAM_MODIFIER_FAILED,
+        .message = is_auth ? "authentication module failed" : "upstreamModifier failed",
+        .limit = limit < SCRIPT_LIMIT_COUNT ? script_limit_name(limit) : NULL,
+        .module = h->config->module,
+        .function = script_function_name(h->run != NULL ? h->config->function : SCRIPT_TOP_LEVEL),
+        .skip_error_handler = true,
+    };
+    if (detail.len > ERROR_TEXT_MAX)
+        detail.len = ERROR_TEXT_MAX;
+    if (!arena_copy(&r->down->arena, detail, &f.detail))
+        f.detail.len = 0;
+    return module_error_fail(r, &f);
+}
+
+enum proxy_action module_handler_fail(struct module_handler *h, struct str detail)
+{
+    return fail(h, detail, SCRIPT_LIMIT_COUNT);
+}
+
+static void wake(struct proxy_request *r)
+{
+    if (!r->running)
+        loop_schedule(r->proxy->loop, &r->wake);
+}
+
+static void on_started(struct script_waiter *w)
+{
+    wake(container_of(w, struct module_handler, waiter)->request);
+}
+
+static enum proxy_action acquire(struct module_handler *h, struct catalog_handler *config)
+{
+    struct proxy_request *r = h->request;
+    struct err e __attribute__((uninitialized));
+    enum proxy_action action = PROXY_NEXT;
+    struct script_program *program =
+        catalog_handler_link(config, r->proxy->catalog, r->route->model, &e);
+    if (program == NULL)
+        return fail(h, str_of(e.msg), script_limit_of_link_error(e.code));
+    if (module_breaker_reject_program(r, config->fingerprint, &h->probe, &action))
+        return action;
+    const uint32_t retry_after_s = script_program_admit(program);
+    if (retry_after_s > 0)
+        return module_call_shed(r, retry_after_s);
+    h->program = script_program_ref(program);
+    return PROXY_NEXT;
+}
+
+enum proxy_action module_handler_link(struct module_handler *h, struct proxy_request *r,
+                                      struct catalog_handler *config)
+{
+    if (h->request == NULL) {
+        h->request = r;
+        h->config = config;
+        arena_init(&h->arena, r->proxy->options.module_memory);
+    }
+    /* A program that failed to start as a replacement leaves the previous one in service. */
+    if (h->program != NULL && script_reload_has_failed(h->program)) {
+        script_program_unref(h->program);
+        h->program = NULL;
+    }
+    const enum proxy_action action = h->program == NULL ? acquire(h, config) : PROXY_NEXT;
+    if (action != PROXY_NEXT)
+        return action;
+    if (script_start_is_pending(h->program)) {
+        h->waiter.started = on_started;
+        if (!ilist_linked(&h->waiter.node))
+            script_start_wait(h->program, &h->waiter);
+        return PROXY_SUSPEND;
+    }
+    const struct err *why = script_start_error(h->program);
+    return why != NULL ? fail(h, str_of(why->msg), script_limit_of_link_error(why->code))
+                       : PROXY_NEXT;
+}
+
+bool module_handler_begin(struct module_handler *h, const struct http_headers *headers)
+{
+    struct proxy_request *r = h->request;
+    const struct http_head *head = r->down->request;
+    struct script_exchange *x = &h->x;
+    module_handler_end(h);
+    const uint32_t cap = headers->n + SPARE_HEADERS;
+    *x = (struct script_exchange){
+        .arena = &h->arena,
+        .id = r->id,
+        .trace = proxy_trace_id(r),
+        .method = head->method,
+        .path = r->path,
+        .query = r->query,
+        .host = head->authority,
+        .secure = client_ip_secure(r),
+        .certificate = proxy_mtls_certificate(r),
+        .proto = module_call_proto(head->version),
+        .remote_address = client_ip_address(r),
+        .client = module_breaker_client(r),
+        .content_length = head->content_length,
+        .request_headers = {.v = arena_alloc_uninit(&h->arena, cap * sizeof(*headers->v)),
+                            .n = headers->n,
+                            .cap = cap},
+        .route = r->route->model,
+    };
+    proxy_trace_headers(r, &x->traceparent, &x->tracestate);
+    if (r->caller != NULL)
+        x->caller = policy_caller_to_json(r->caller, &h->arena);
+    if (x->request_headers.v == NULL || (r->caller != NULL && x->caller.len == 0) ||
+        !proxy_modules_set_params(r, x))
+        return false;
+    for (uint32_t i = 0; i < headers->n; i++)
+        x->request_headers.v[i] = headers->v[i];
+    h->run = script_run_create(h->program, x);
+    return true;
+}
+
+static void on_call_done(void *user, const struct script_outcome *outcome)
+{
+    struct module_handler *h = user;
+    struct proxy_request *r = h->request;
+    h->pending = false;
+    r->times.module_ns += proxy_request_now(r) - r->times.call_ns;
+    proxy_trace_call_end(r, outcome->status != SCRIPT_OK);
+    h->outcome = *outcome;
+    if (outcome->text.len > 0 && !arena_copy(&h->arena, outcome->text, &h->outcome.text)) {
+        h->outcome.status = SCRIPT_THREW;
+        h->outcome.text = STR("the result exceeds limits.module_request_memory");
+    }
+    wake(r);
+}
+
+void module_handler_call(struct module_handler *h, struct str text)
+{
+    struct proxy_request *r = h->request;
+    h->pending = true;
+    r->times.call_ns = proxy_request_now(r);
+    proxy_trace_call_begin(r, h->config->function);
+    script_run_call(h->run, h->config->function, text, on_call_done, h);
+}
+
+enum proxy_action module_handler_await(struct module_handler *h, struct str challenge)
+{
+    struct proxy_request *r = h->request;
+    const struct script_outcome *o = &h->outcome;
+    if (h->pending)
+        return PROXY_SUSPEND;
+    if (o->status == SCRIPT_SHED)
+        return module_call_shed(r, 1);
+    if (h->probe != 0 && o->status != SCRIPT_CPU)
+        module_breaker_enable(r, h->probe);
+    h->probe = 0;
+    if (o->status != SCRIPT_OK)
+        return fail(h, o->text, o->limit);
+    return h->x.rejection != NULL ? module_reject_fail(r, &h->x, o, challenge) : PROXY_NEXT;
+}
+
+void module_handler_end(struct module_handler *h)
+{
+    struct script_run *run = h->run;
+    if (run == NULL)
+        return;
+    h->run = NULL;
+    h->request->times.cpu_ns += script_run_cpu_ns(run);
+    if (h->pending)
+        script_run_cancel(run);
+    else
+        script_run_detach(run);
+    h->pending = false;
+    buf_finish(&h->x.response_body);
+    buf_finish(&h->x.request_body.written);
+}
+
+void module_handler_finish(struct module_handler *h)
+{
+    if (h->request == NULL)
+        return;
+    ilist_remove(&h->waiter.node);
+    module_handler_end(h);
+    script_program_unref(h->program);
+    arena_finish(&h->arena);
+    h->program = NULL;
+    h->request = NULL;
+}
