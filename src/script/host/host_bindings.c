@@ -6,6 +6,7 @@
 #include "script/host/host_groups.h"
 #include "script/host/host_outbox.h"
 #include "script/jsc/jsvalue.h"
+#include "script/jsc/native_function.h"
 #include "script/script_bindings.h"
 
 static const struct host_function *const GROUPS[] = {
@@ -38,7 +39,7 @@ static JSValueRef find(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
     for (size_t g = EAGER_GROUPS; g < ARRAY_LEN(GROUPS); g++) {
         for (const struct host_function *f = GROUPS[g]; f->name != NULL; f++)
             if (str_eq(name, str_of(f->name)))
-                return JSObjectMakeFunctionWithCallback(ctx, NULL, f->call);
+                return native_function_create(ctx, f->call);
     }
     return JSValueMakeUndefined(ctx);
 }
@@ -46,7 +47,7 @@ static JSValueRef find(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
 static void add_function(JSContextRef ctx, JSObjectRef object, const struct host_function *f)
 {
     JSStringRef name = JSStringCreateWithUTF8CString(f->name);
-    JSObjectRef function = JSObjectMakeFunctionWithCallback(ctx, name, f->call);
+    JSObjectRef function = native_function_create(ctx, f->call);
     JSObjectSetProperty(ctx, object, name, function, kJSPropertyAttributeReadOnly, NULL);
     JSStringRelease(name);
 }

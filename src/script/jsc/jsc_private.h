@@ -5,6 +5,7 @@
 
 #include <JavaScriptCore/JavaScript.h>
 #include <stdbool.h>
+#include <stddef.h>
 
 /* NOLINTBEGIN(readability-identifier-naming): the names are the library's */
 
@@ -40,8 +41,8 @@ void JSGlobalContextSetUnhandledRejectionCallback(JSGlobalContextRef ctx, JSObje
                                                   JSValueRef *exception);
 
 /* The constructor and destructor of JSC::JSLockHolder(VM &), and JSC::VM::drainMicrotasks(): C++
- * symbols, NULL if the library does not export them. A context group is a JSC::VM. Host functions
- * are called without the lock. */
+ * symbols, NULL if the library does not export them. A context group is a JSC::VM. Callbacks of
+ * the C API are called without the lock. */
 enum { JSC_LOCK_WORDS = 8 }; /* larger than a JSLockHolder */
 void jsc_lock(void *holder, JSContextGroupRef vm) __asm__("_ZN3JSC12JSLockHolderC1ERNS_2VME")
     __attribute__((weak));
@@ -60,6 +61,34 @@ void jsc_release_free_memory(void) __asm__("_ZN3WTF27releaseFastMallocFreeMemory
     __attribute__((weak));
 
 /* The symbols below are NULL if the library does not export them. */
+
+#define JSC_CREATE_FUNCTION                                                                        \
+    "_ZN3JSC10JSFunction6createERNS_2VMEPNS_14JSGlobalObjectEjRKN3WTF6StringENS5_11FunctionPtr"    \
+    "ILNS5_6PtrTagE1EFlS4_PNS_9CallFrameEELNS5_18FunctionAttributesE2EEENS_24Implementation"       \
+    "VisibilityENS_9IntrinsicESF_PKNS_6DOMJIT9SignatureE"
+
+/* JSC::JSFunction::create() for a native function, JSC::callHostFunctionAsConstructor(),
+ * JSC::VM::throwException(), and the empty WTF::String. A context is a JSC::JSGlobalObject. */
+typedef JSValueRef (*jsc_native_fn)(JSContextRef ctx, const JSValueRef *frame);
+JSObjectRef jsc_create_function(JSContextGroupRef vm, JSContextRef ctx, unsigned length,
+                                const void *name, jsc_native_fn call, unsigned char visibility,
+                                unsigned char intrinsic, jsc_native_fn construct,
+                                const void *signature) __asm__(JSC_CREATE_FUNCTION)
+    __attribute__((weak));
+JSValueRef jsc_refuse_construction(JSContextRef ctx, const JSValueRef *frame) __asm__(
+    "_ZN3JSC29callHostFunctionAsConstructorEPNS_14JSGlobalObjectEPNS_9CallFrameE")
+    __attribute__((weak));
+void *jsc_throw(JSContextGroupRef vm, JSContextRef ctx, JSValueRef value) __asm__(
+    "_ZN3JSC2VM14throwExceptionEPNS_14JSGlobalObjectENS_7JSValueE") __attribute__((weak));
+extern void *const jsc_empty_string __asm__("_ZN3WTF15emptyStringDataE") __attribute__((weak));
+
+/* The constructor of WTF::String, which is a pointer to a WTF::StringImpl, from Latin-1; and
+ * JSC::jsStringWithCacheSlowCase(), which makes a value that references a WTF::StringImpl. */
+void jsc_construct_string(void *string, const char *latin1,
+                          size_t len) __asm__("_ZN3WTF6StringC1ESt4spanIKhLm18446744073709551615EE")
+    __attribute__((weak));
+JSValueRef jsc_wrap_string(JSContextGroupRef vm, void *impl) __asm__(
+    "_ZN3JSC25jsStringWithCacheSlowCaseERNS_2VMERN3WTF10StringImplE") __attribute__((weak));
 
 /* WTF::fastMalloc() and WTF::fastFree(). */
 void *jsc_malloc(size_t size) __asm__("_ZN3WTF10fastMallocEm") __attribute__((weak));
