@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/utf8.h"
 #include "script/jsc/heap_ledger.h"
+#include "script/jsc/native_string.h"
 
 enum { ON_STACK = 1024, REPLACEMENT = 0xFFFD, MESSAGE_MAX = 512, SMALL_NUMBERS = 256 };
 
@@ -119,13 +120,23 @@ static JSValueRef take_string(JSContextRef ctx, JSStringRef string)
     return v;
 }
 
+/* Returns NULL unless s is ASCII, and native_string_create() takes it. */
+static JSValueRef from_ascii(JSContextRef ctx, struct str s)
+{
+    return s.len <= NATIVE_STRING_MAX && utf8_is_ascii(s) ? native_string_create(ctx, s) : NULL;
+}
+
 JSValueRef jsvalue_text(JSContextRef ctx, struct str s)
 {
-    return take_string(ctx, jsvalue_string(s));
+    const JSValueRef v = from_ascii(ctx, s);
+    return v != NULL ? v : take_string(ctx, jsvalue_string(s));
 }
 
 JSValueRef jsvalue_decode(JSContextRef ctx, struct str s, bool fatal)
 {
+    const JSValueRef v = from_ascii(ctx, s);
+    if (v != NULL)
+        return v;
     bool bad = false;
     JSStringRef string = from_utf8(s);
     if (string == NULL)
@@ -169,6 +180,9 @@ JSValueRef jsvalue_uint(JSContextRef ctx, uint32_t n)
 
 JSValueRef jsvalue_latin1(JSContextRef ctx, struct str s)
 {
+    const JSValueRef v = native_string_create(ctx, s);
+    if (v != NULL)
+        return v;
     /* ASCII is valid UTF-8, and this path creates a compact 8-bit string. */
     JSStringRef string = utf8_is_ascii(s) ? from_utf8(s) : NULL;
     return take_string(ctx, string != NULL ? string : latin1(s));
