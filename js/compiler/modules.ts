@@ -6,6 +6,7 @@ import ts from "typescript";
 import { instrumentAwaits } from "./awaits";
 import { rewriteDynamicImports } from "./dynamic_imports";
 import { Edits } from "./edits";
+import { nameFieldFunctions } from "./field_functions";
 import { exportTail } from "./names";
 import type { Problems } from "./problems";
 import { eachReference, topLevelNames } from "./references";
@@ -300,6 +301,7 @@ export function emitJavaScript(
 ): Emitted {
     const edits = new Edits(file);
     const hooks = instrumentAwaits(file, edits) + rewriteDynamicImports(file, edits);
+    nameFieldFunctions(file, edits);
     const { head, tail, dropped } = ts.isExternalModule(file)
         ? new Rewriting(file, problems, keepsUnused, edits).run(functions)
         : { head: "", tail: exportTail(functions), dropped: new Set<string>() };

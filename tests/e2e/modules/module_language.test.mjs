@@ -65,6 +65,31 @@ for (const moduleType of ['typescript', 'javascript']) {
     });
 }
 
+test('functions in class fields keep their names, "this" and "super"', async () => {
+    const path = await route(`
+        class Base { hi() { return "base"; } }
+        class Own extends Base {
+            n = 1;
+            arrow = () => super.hi() + this.n;
+            plain = function () { return this.n; };
+            named = function other() {};
+            #hidden = x => x;
+            waits = async (p) => await p;
+            __proto__ = () => 2;
+            unended = async (p) => await p
+            nested = () => class { inner = () => 3; };
+            get hidden() { return this.#hidden; }
+        }
+        export const requestHandler = async () => {
+            const o = new Own();
+            const { inner } = new (o.nested())();
+            const names = [...Object.values(o).slice(1), o.hidden, inner].map((f) => f.name);
+            return Response.json([names, o.arrow(), o.plain(), await o.waits(4), await o.unended(5), inner(), o.arrow === new Own().arrow]);
+        };`, { moduleType: 'javascript' });
+    const names = ['arrow', 'plain', 'other', 'waits', '__proto__', 'unended', 'nested', '#hidden', 'inner'];
+    assert.deepEqual((await gateway.proxy(path)).json, [names, 'base1', 1, 4, 5, 3, false]);
+});
+
 test('names of exports are as anyone likes, and eval may be named', async () => {
     // As minifiers and libraries write it: "var k=…;export{k as default}", "export const get", and a table of the engine's own.
     const path = await route('var k={fetch:()=>Response.json([get, m, o, f()])};const get=1,m=2,o=3;function f(){return typeof intrinsics.eval}' +
