@@ -47,21 +47,30 @@ function replaceFields(fields: Fields, response: WebResponse): void {
 
 const NO_OPTIONS = Object.freeze({});
 
+// What few requests use. The engine keeps six fields in an object, and needs further allocations for more.
+class Extras {
+    params: Record<string, string> | undefined;
+    values: Map<unknown, unknown> | undefined;
+    resources: unknown[] | undefined;
+    caller: unknown;
+    script: ScriptContext | undefined;
+    isRetrying = false;
+}
+
 export class Context {
     readonly #handle: number;
     #request: Request | undefined;
     #response: Response | undefined;
     #upstream: Upstream | undefined;
-    #params: Record<string, string> | undefined;
-    #values: Map<unknown, unknown> | undefined;
-    #resources: unknown[] | undefined;
-    #caller: unknown;
-    #script: ScriptContext | undefined;
+    #extras: Extras | undefined;
     #answered: boolean | "rejected" = false; // true: with a Response that a function returned
-    #isRetrying = false;
 
     constructor(handle: number) {
         this.#handle = handle;
+    }
+
+    static #extrasOf(ctx: Context): Extras {
+        return (ctx.#extras ??= new Extras());
     }
 
     static handleOf(ctx: Context): number {
@@ -83,13 +92,14 @@ export class Context {
     }
 
     static isRetrying(ctx: Context): boolean {
-        return ctx.#isRetrying;
+        return ctx.#extras?.isRetrying === true;
     }
 
     // Only the values of set() survive a retry.
     static restart(ctx: Context): void {
-        ctx.#request = ctx.#response = ctx.#upstream = ctx.#resources = ctx.#script = undefined;
-        ctx.#answered = ctx.#isRetrying = false;
+        const extras = Context.#extrasOf(ctx);
+        ctx.#request = ctx.#response = ctx.#upstream = extras.resources = extras.script = undefined;
+        ctx.#answered = extras.isRetrying = false;
     }
 
     // Before each handler: see src/script/script_handover.h.
@@ -112,22 +122,23 @@ export class Context {
     static discardResponse(ctx: Context): void {
         ctx.#response = undefined;
         ctx.#answered = false;
-        if (ctx.#script !== undefined) ScriptContext.discard(ctx.#script);
+        if (ctx.#extras?.script !== undefined) ScriptContext.discard(ctx.#extras.script);
     }
 
     // The same request for DGate 2's scripts; made when the first of them is called.
     static scriptOf(ctx: Context): ScriptContext {
-        return (ctx.#script ??= new ScriptContext(ctx.#handle, ctx));
+        return (Context.#extrasOf(ctx).script ??= new ScriptContext(ctx.#handle, ctx));
     }
 
     // What is to be waited for before the request goes on.
     static commit(ctx: Context): Promise<unknown> | undefined {
-        return ctx.#script === undefined ? undefined : ScriptContext.commit(ctx.#script);
+        return ctx.#extras?.script === undefined ? undefined : ScriptContext.commit(ctx.#extras.script);
     }
 
     // At the end of the handlers: a script's answer is there even if it set nothing.
     static answerFor(ctx: Context): void {
-        if (ctx.#script !== undefined && !Context.hasResponded(ctx)) ScriptContext.answer(ctx.#script);
+        const script = ctx.#extras?.script;
+        if (script !== undefined && !Context.hasResponded(ctx)) ScriptContext.answer(script);
     }
 
     // Answers with a Response. What was set in ctx.response() stays, unless the Response has a field of that name.
@@ -196,7 +207,7 @@ export class Context {
 
     // The responseModifiers are over: a stream that one of them set begins to flow.
     static sendUpstream(ctx: Context): void {
-        if (ctx.#upstream !== undefined && !Context.hasResponded(ctx) && !ctx.#isRetrying) Upstream.send(ctx.#upstream);
+        if (ctx.#upstream !== undefined && !Context.hasResponded(ctx) && !Context.isRetrying(ctx)) Upstream.send(ctx.#upstream);
     }
 
     // A responseModifier always has a response, so upstream() need not ask the host.
@@ -233,11 +244,11 @@ export class Context {
     }
 
     retry(): boolean {
-        return (this.#isRetrying = host.retry(this.#handle));
+        return (Context.#extrasOf(this).isRetrying = host.retry(this.#handle));
     }
 
     reject(status: unknown, code: unknown, message: unknown, headers?: unknown): object {
-        if (this.#isRetrying) throw new GatewayError("the request is already being retried");
+        if (Context.isRetrying(this)) throw new GatewayError("the request is already being retried");
         const rejection = reject(this.#handle, status, code, message, headers);
         this.#answered = "rejected";
         return rejection;
@@ -263,11 +274,12 @@ export class Context {
 
     pathParams(): Record<string, string> {
         requireAlive(this.#handle);
-        if (this.#params !== undefined) return this.#params;
+        const extras = Context.#extrasOf(this);
+        if (extras.params !== undefined) return extras.params;
         const flat = host.params(this.#handle);
         const params = Object.create(null) as Record<string, string>;
         for (let i = 0; i + 1 < flat.length; i += 2) params[flat[i] as string] = flat[i + 1] as string;
-        return (this.#params = params);
+        return (extras.params = params);
     }
 
     pathParam(name: string): string {
@@ -276,39 +288,39 @@ export class Context {
 
     caller(): unknown {
         requireAlive(this.#handle);
-        return (this.#caller ??= JSON.parse(host.text(this.#handle, Text.Caller) || "null") as unknown);
+        return (Context.#extrasOf(this).caller ??= JSON.parse(host.text(this.#handle, Text.Caller) || "null") as unknown);
     }
 
     route(): unknown {
-        return this.#resource(Resource.Route);
+        return Context.#resource(this, Resource.Route);
     }
 
     service(): unknown {
-        if (this.#request !== undefined && Request.takeServiceChange(this.#request)) delete this.#resources?.[Resource.Service];
-        return this.#resource(Resource.Service);
+        if (this.#request !== undefined && Request.takeServiceChange(this.#request)) delete this.#extras?.resources?.[Resource.Service];
+        return Context.#resource(this, Resource.Service);
     }
 
     namespace(): unknown {
-        return this.#resource(Resource.Namespace);
+        return Context.#resource(this, Resource.Namespace);
     }
 
-    #resource(what: Resource): unknown {
-        requireAlive(this.#handle);
-        this.#resources ??= [];
-        if (what in this.#resources) return this.#resources[what];
-        const found = JSON.parse(host.resource(this.#handle, what)) as { name: string } | null;
+    static #resource(ctx: Context, what: Resource): unknown {
+        requireAlive(ctx.#handle);
+        const resources = (Context.#extrasOf(ctx).resources ??= []);
+        if (what in resources) return resources[what];
+        const found = JSON.parse(host.resource(ctx.#handle, what)) as { name: string } | null;
         if (found !== null)
             Object.defineProperty(found, "getName", { value: () => found.name, enumerable: false });
-        return (this.#resources[what] = found);
+        return (resources[what] = found);
     }
 
     get(key: unknown): unknown {
-        const value = this.#values?.get(key);
+        const value = this.#extras?.values?.get(key);
         return value === undefined ? null : value;
     }
 
     set(key: unknown, value: unknown): void {
-        (this.#values ??= new Map()).set(key, value);
+        (Context.#extrasOf(this).values ??= new Map()).set(key, value);
     }
 
     toJSON(): { id: string } {

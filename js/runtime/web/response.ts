@@ -49,7 +49,7 @@ function requireStatus(value: unknown): number {
 }
 
 function requireReason(value: unknown): string {
-    if (value === undefined) return "";
+    if (value === undefined || value === "") return "";
     const text = String(value);
     if (!/^[\t\x20-\x7e\x80-\xff]*$/.test(text)) throw new TypeError("statusText contains invalid characters");
     return text;
