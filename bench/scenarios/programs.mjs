@@ -7,7 +7,7 @@ import { CONFIGS, startBun, startGateway } from '../lib/sides.mjs';
 
 const SCENARIOS = [
     { name: 'program-fetch', title: 'export default { fetch }, small JSON', file: 'program', path: '/program', target: 1.2 },
-    { name: 'program-hono', title: 'Hono with middleware, a parameter, a query and a header', file: 'hono', path: '/hono/items/7?q=x', target: 1.5 },
+    { name: 'program-hono', title: 'Hono with middleware, a parameter, a query and a header', file: 'hono', path: '/hono/items/7?q=x', target: 1.4 },
 ];
 const LOAD = { warmSeconds: 5, args: ['-s', join(CONFIGS, 'vary-id.lua'), '-H', 'Accept: */*', '-H', 'User-Agent: wrk'] };
 
