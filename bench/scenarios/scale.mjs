@@ -1,18 +1,20 @@
-// Control with 100,000 routes in one namespace: its memory during and after the apply, and the CPU time of one PUT.
+// Control with 100,000 routes in one namespace: its memory during and after the apply, the CPU time of one PUT, and its pauses.
 // Workers with many routes: the pause of traffic during an apply, and the memory of 32 workers.
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
-import { Gateway } from '../../tests/e2e/lib/gateway.mjs';
-import { cpuOf, median, privateDirty, RUNS, sleep } from '../lib/measure.mjs';
+import { Gateway, until } from '../../tests/e2e/lib/gateway.mjs';
+import { cpuOf, exactCpuOf, median, privateDirty, RUNS, sleep } from '../lib/measure.mjs';
 import { addValue } from '../lib/report.mjs';
 
-export const names = ['scale-memory', 'scale-put', 'apply-pause', 'many-workers'];
+export const names = ['scale-memory', 'scale-put', 'scale-pause', 'apply-pause', 'many-workers'];
 
 const FEW = 100;
 const MANY = Number(process.env.SCALE_ROUTES ?? 100000);
 const PUTS = 1000; // per round; /proc counts CPU time in ticks of 10 ms
+const PATIENT = { timeout: 600000 };
 const SETTLE_MS = 60000;
+const PAUSE_TARGET_MS = 100;
 const MEMORY_TARGETS = { peak: 250, later: 40 }; // MiB
 
 const PAUSE_ROUTES = 30000;
@@ -33,7 +35,7 @@ async function fill(gateway, upstream, count) {
     const body = { services: [{ name: 'up', urls: [upstream.url] }], routes: Array.from({ length: count }, (_, i) => route(i)) };
     let peak = 0;
     const sampler = setInterval(() => (peak = Math.max(peak, statusMib(control, 'RssAnon'))), 2);
-    const { status, text } = await gateway.admin('POST', '/api/v1/apply', body, { timeout: 600000 }).finally(() => clearInterval(sampler));
+    const { status, text } = await gateway.admin('POST', '/api/v1/apply', body, PATIENT).finally(() => clearInterval(sampler));
     if (status !== 200) throw new Error(`apply: ${status} ${text.slice(0, 500)}`);
     return peak;
 }
@@ -109,10 +111,46 @@ async function measureManyWorkers(upstream) {
     }
 }
 
+/** Returns the most CPU time, in ms, that control's event loop takes between the responses to a cheap request while work runs. */
+async function longestPause(gateway, work) {
+    const pids = pidsOf(gateway, 'control');
+    let [longest, isDone] = [0, false];
+    const probe = async () => {
+        while (!isDone) longest = Math.max(longest, await exactCpuOf(pids, () => gateway.admin('GET', '/readyz', undefined, PATIENT).then(() => sleep(1))));
+    };
+    await Promise.all([probe(), work().finally(() => (isDone = true))]);
+    return longest / 1000;
+}
+
+async function measureControlPauses(gateway, count) {
+    const send = async (method, path, body) => {
+        const { status, text } = await gateway.admin(method, `/api/v1/${path}`, body, PATIENT);
+        if (status !== 200 && status !== 201) throw new Error(`${path}: ${status} ${text.slice(0, 500)}`);
+        return text;
+    };
+    const [old] = pidsOf(gateway, 'control');
+    process.kill(old, 'SIGKILL');
+    const isReady = async () => (await gateway.admin('GET', '/readyz').catch(() => ({}))).status === 200;
+    await until('control is replaced', async () => pidsOf(gateway, 'control').some((pid) => pid !== old) && (await isReady()), PATIENT.timeout);
+    let exported;
+    const operations = {
+        'the first PUT': () => send('PUT', 'route', route(0, 'first')),
+        'an explanation': () => send('POST', 'route-explain', { url: 'http://localhost/api/v0/r1/7' }),
+        doctor: () => send('GET', 'doctor'),
+        'an export': async () => (exported = await send('GET', 'export')),
+        'an apply of that export': async () => {
+            const { data } = JSON.parse(await send('POST', 'apply', exported));
+            if (data.changes.length > 0 || data.unchanged <= MANY) throw new Error('the export differs from the state');
+        },
+    };
+    for (const [name, work] of Object.entries(operations))
+        addValue('scale-pause', `control's longest pause during ${name}, with ${count} routes`, await longestPause(gateway, work), 'ms', { target: PAUSE_TARGET_MS });
+}
+
 export async function run({ upstream, wanted }) {
     if (wanted('apply-pause')) await measurePause(upstream);
     if (wanted('many-workers')) await measureManyWorkers(upstream);
-    if (!wanted('scale-memory') && !wanted('scale-put')) return;
+    if (!['scale-memory', 'scale-put', 'scale-pause'].some(wanted)) return;
     const [few, many] = [0, 1].map(() => new Gateway({ workers: 1, limits: { confirm_timeout_ms: 60000 } }));
     const count = MANY.toLocaleString('en-US');
     try {
@@ -124,6 +162,7 @@ export async function run({ upstream, wanted }) {
             addValue('scale-memory', `control's peak while applying ${count} routes`, peak, 'MiB', { target: MEMORY_TARGETS.peak });
             addValue('scale-memory', "control's memory a minute later", later, 'MiB', { target: MEMORY_TARGETS.later });
         }
+        if (wanted('scale-pause')) await measureControlPauses(many, count);
         if (!wanted('scale-put')) return;
         const rounds = [];
         for (let round = 1; round <= RUNS; round++) rounds.push([await putCost(many, MANY, round), await putCost(few, FEW, round)]);

@@ -85,6 +85,7 @@ enum admin_request_param {
 };
 
 struct admin_events;
+struct admin_job;
 struct admin_list;
 struct admin_metrics;
 
@@ -154,6 +155,7 @@ struct admin_request {
     struct admin_workbench *workbench; /* the module check or run, or NULL */
     struct admin_usage *usage;         /* the usage report or reset, or NULL */
     struct admin_metrics *metrics;     /* the metrics being sent, or NULL */
+    struct admin_job *job;             /* the work on a thread, or NULL */
     struct str unsent;                 /* the rest of a console file that is being sent */
     bool has_lists;                    /* the body may hold many resources; set before parsing */
     size_t parsed_bytes;               /* memory of the parsed body (admin_memory.h) */

@@ -3,17 +3,19 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "base/container.h"
 #include "base/mem.h"
 #include "io/loop.h"
 
 struct change_reader {
     struct loop *loop;
     pthread_rwlock_t reading;
-    bool is_closed; /* written by the loop, under the lock */
-    size_t jobs;    /* unfinished */
+    bool is_closed;    /* written by the loop, under the lock */
+    struct ilist jobs; /* unfinished; the first one is running */
 };
 
 struct job {
+    struct ilist_node node;
     struct change_reader *reader;
     void (*work)(void *user);
     void (*done)(void *user, bool is_closed);
@@ -24,6 +26,7 @@ struct change_reader *change_reader_create(struct loop *loop)
 {
     struct change_reader *r = mem_alloc(sizeof(*r));
     r->loop = loop;
+    ilist_init(&r->jobs);
     if (pthread_rwlock_init(&r->reading, NULL) != 0)
         abort();
     return r;
@@ -32,7 +35,7 @@ struct change_reader *change_reader_create(struct loop *loop)
 /* Frees r once it is closed and idle: jobs may outlive its owner. */
 static void free_unused(struct change_reader *r)
 {
-    if (!r->is_closed || r->jobs > 0)
+    if (!r->is_closed || !ilist_empty(&r->jobs))
         return;
     (void)pthread_rwlock_destroy(&r->reading);
     free(r);
@@ -61,8 +64,10 @@ static void on_done(void *user)
     struct job *j = user;
     struct change_reader *r = j->reader;
     j->done(j->user, r->is_closed);
+    ilist_remove(&j->node);
     free(j);
-    r->jobs--;
+    if (!ilist_empty(&r->jobs))
+        loop_work(r->loop, on_work, on_done, container_of(r->jobs.head.next, struct job, node));
     free_unused(r);
 }
 
@@ -71,6 +76,7 @@ void change_reader_run(struct change_reader *r, void (*work)(void *user),
 {
     struct job *j = mem_alloc(sizeof(*j));
     *j = (struct job){.reader = r, .work = work, .done = done, .user = user};
-    r->jobs++;
-    loop_work(r->loop, on_work, on_done, j);
+    if (ilist_empty(&r->jobs))
+        loop_work(r->loop, on_work, on_done, j);
+    ilist_push(&r->jobs, &j->node);
 }

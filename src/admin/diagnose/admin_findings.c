@@ -2,6 +2,9 @@
  * certificates and the configuration. */
 #include "admin/diagnose/admin_findings.h"
 
+#include <stdlib.h>
+
+#include "admin/admin_job.h"
 #include "admin/diagnose/admin_certificates.h"
 #include "admin/diagnose/config_checks.h"
 #include "admin/diagnose/endpoint_probe.h"
@@ -12,6 +15,7 @@
 #include "admin/diagnose/source_objects.h"
 #include "admin/diagnose/traffic_checks.h"
 #include "base/container.h"
+#include "base/mem.h"
 #include "base/now.h"
 #include "base/time_units.h"
 #include "codec/json/json.h"
@@ -149,7 +153,7 @@ static bool check_configuration(struct admin_request *rq, const json_t *args, st
     for (size_t i = 0; i < json_array_size(certificates); i++)
         check_fit(json_array_get(certificates, i), f);
     json_decref(certificates);
-    config_checks_run(read, args, o, f);
+    findings_extend(f, json_object_get(rq->local_result, "configuration"));
     gap_checks_accounts(read, args, !rq->admin->has_auth, f);
     store_read_end(read);
     return true;
@@ -188,28 +192,70 @@ static void reply_doctor(struct admin_request *rq, const struct admin_node_call_
     reply(rq, others, true);
 }
 
-/* probes may be NULL. They describe this node only. */
-static void start(struct admin_request *rq, json_t *probes, admin_node_call_reply_fn done)
+/* The checks that visit every route. Their results describe this node only. */
+struct scan {
+    struct admin_job job;
+    bool is_doctor;
+    json_t *args;
+    json_t *probes; /* may be NULL */
+    json_t *routes;
+    json_t *configuration; /* NULL unless is_doctor */
+};
+
+static void scan_routes(struct admin_job *job, struct store_read *read)
 {
-    json_t *args = node_gather_args(rq);
-    if (probes != NULL)
-        (void)json_object_set(args, "probes", probes);
-    json_t *local = node_gather_run(rq, traffic_checks_run, args);
-    (void)json_object_del(args, "probes");
+    struct scan *s = container_of(job, struct scan, job);
+    s->routes = traffic_checks_routes(job->options.node, read, s->args);
+    if (!s->is_doctor)
+        return;
+    struct findings f = {.items = json_array()};
+    config_checks_run(read, s->args, &job->options, &f);
+    s->configuration = findings_encode(&f);
+}
+
+static void gather(struct admin_job *job)
+{
+    const struct scan *s = container_of(job, struct scan, job);
     const struct admin_node_call_spec spec = {
-        .name = "findings", .args = args, .is_optional = true};
-    node_gather_start(rq, &spec, local, done);
+        .name = "findings", .args = node_gather_args(job->rq), .is_optional = true};
+    if (s->probes != NULL)
+        (void)json_object_set(s->args, "probes", s->probes);
+    (void)json_object_set(s->args, "routes", s->routes);
+    json_t *local = node_gather_run(job->rq, traffic_checks_run, s->args);
+    if (local != NULL && s->is_doctor)
+        (void)json_object_set(local, "configuration", s->configuration);
+    node_gather_start(job->rq, &spec, local, s->is_doctor ? reply_doctor : reply_attention);
+}
+
+static void destroy_scan(struct admin_job *job)
+{
+    struct scan *s = container_of(job, struct scan, job);
+    json_decref(s->args);
+    json_decref(s->probes);
+    json_decref(s->routes);
+    json_decref(s->configuration);
+    free(s);
+}
+
+static void start(struct admin_request *rq, json_t *probes, bool is_doctor)
+{
+    struct scan *s = mem_alloc(sizeof(*s));
+    *s = (struct scan){.job = {.work = scan_routes, .respond = gather, .destroy = destroy_scan},
+                       .is_doctor = is_doctor,
+                       .args = node_gather_args(rq),
+                       .probes = json_incref(probes)};
+    admin_job_start(rq, &s->job);
 }
 
 void admin_findings_attention(struct admin_request *rq)
 {
     if (admin_request_allow_params(rq, ADMIN_REQUEST_BIT(NAMESPACE) | ADMIN_REQUEST_BIT(NODES)))
-        start(rq, NULL, reply_attention);
+        start(rq, NULL, false);
 }
 
 static void start_doctor(struct admin_request *rq, json_t *probes)
 {
-    start(rq, probes, reply_doctor);
+    start(rq, probes, true);
 }
 
 void admin_findings_doctor(struct admin_request *rq)

@@ -71,6 +71,17 @@ json_t *findings_add(struct findings *f, enum findings_check check, struct findi
     return finding;
 }
 
+json_t *findings_encode(struct findings *f)
+{
+    return json_pack("{s:o, s:I}", "items", f->items, "omitted", (json_int_t)f->omitted);
+}
+
+void findings_extend(struct findings *f, const json_t *encoded)
+{
+    (void)json_array_extend(f->items, json_object_get(encoded, "items"));
+    f->omitted += (size_t)json_integer_value(json_object_get(encoded, "omitted"));
+}
+
 void findings_set_hint(json_t *finding, const char *hint, const struct findings_subject *subject)
 {
     (void)json_object_set_new(finding, "hint", hint_of(str_of(hint), subject));

@@ -42,4 +42,10 @@ void findings_set_severity(json_t *finding, enum findings_severity severity);
  * same, it has the gravest. Adds the number that exceed FINDINGS_PER_CHECK to *omitted. */
 json_t *findings_merge(json_t *items, size_t *omitted);
 
+/* Returns {"items", "omitted"}, which takes over the items of f. */
+json_t *findings_encode(struct findings *f);
+
+/* Adds findings that findings_encode() has returned. */
+void findings_extend(struct findings *f, const json_t *encoded);
+
 #endif

@@ -292,13 +292,24 @@ static void check_worker_deaths(struct job *j, const struct admin_node_env *env)
     }
 }
 
+json_t *traffic_checks_routes(struct node_segment *node, struct store_read *read,
+                              const json_t *args)
+{
+    struct job j = {.node = node, .read = read, .args = args, .findings.items = json_array()};
+    check_routes(&j);
+    return findings_encode(&j.findings);
+}
+
 json_t *traffic_checks_run(const struct admin_node_env *env, const json_t *args, struct err *e)
 {
     struct job j = {.node = env->node, .args = args};
     if (store_read_begin(env->store, &j.read, e) != ERR_OK)
         return NULL;
     j.findings.items = json_array();
-    check_routes(&j);
+    if (json_object_get(args, "routes") != NULL)
+        findings_extend(&j.findings, json_object_get(args, "routes"));
+    else
+        check_routes(&j);
     check_breakers(&j);
     job_checks_run(env, args, &j.findings);
     memory_checks_run(env, j.read, args, &j.findings);
@@ -312,6 +323,5 @@ json_t *traffic_checks_run(const struct admin_node_env *env, const json_t *args,
         check_worker_deaths(&j, env);
     }
     store_read_end(j.read);
-    return json_pack("{s:o, s:I}", "items", j.findings.items, "omitted",
-                     (json_int_t)j.findings.omitted);
+    return findings_encode(&j.findings);
 }

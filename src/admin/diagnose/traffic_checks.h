@@ -8,4 +8,9 @@
  * node_gather.h, it takes "probes", the result of endpoint_probe.h. */
 json_t *traffic_checks_run(const struct admin_node_env *env, const json_t *args, struct err *e);
 
+/* Runs only the checks that visit every route, on any thread. traffic_checks_run() takes the result
+ * as its argument "routes". */
+json_t *traffic_checks_routes(struct node_segment *node, struct store_read *read,
+                              const json_t *args);
+
 #endif

@@ -2,10 +2,15 @@
  * all routes if the path has other readings. It then selects with the code that the workers use. */
 #include "admin/ops/admin_explain.h"
 
+#include <stdlib.h>
+
 #include "admin/admin_authz.h"
+#include "admin/admin_job.h"
 #include "admin/admin_lookup.h"
 #include "admin/admin_response.h"
 #include "admin/ops/explain_input.h"
+#include "base/container.h"
+#include "base/mem.h"
 #include "base/now.h"
 #include "base/time_units.h"
 #include "catalog/catalog.h"
@@ -24,9 +29,12 @@
 enum { LISTED_MAX = 100, ALLOW_SIZE = 512, TIMEOUT_S = 10 };
 
 struct job {
-    struct admin_request *rq;
+    struct admin_job admin;
     struct store_read *read;
-    const struct explain_input *input;
+    json_t *body;
+    struct explain_input input;
+    json_t *result;
+    bool has_timed_out;
     struct catalog *catalog;
     const char *listener; /* of the URL's port and host; NULL: none */
     uint64_t deadline_ns;
@@ -37,7 +45,7 @@ struct job {
 
 static bool is_late(const struct job *j)
 {
-    return now_mono_ns() > j->deadline_ns;
+    return now_mono_ns() > j->deadline_ns || atomic_load(&j->admin.is_canceled);
 }
 
 /* --- loading --- */
@@ -58,7 +66,7 @@ static struct model_resource *decode(const struct job *j, struct str value)
     struct err e = {0};
     struct model_resource *r = model_decode_stored(j->kind, store_value_json(value), &e);
     if (r != NULL)
-        reduce_policies(j->rq->admin->options.policies, r);
+        reduce_policies(j->admin.options.policies, r);
     if (r != NULL && r->kind == MODEL_DOMAIN)
         r->domain.cert[0] = r->domain.key[0] = r->domain.client_ca[0] = '\0';
     return r;
@@ -88,7 +96,7 @@ static bool put_route(void *user, struct str key, struct str value)
     const bool is_served =
         r != NULL && (j->listener != NULL ? model_listener_has_route(j->listener, &r->route)
                                           : r->route.listeners.n == 0);
-    if (is_served && (r->route.paths.n == 0 || route_explain_has_path(&r->route, j->input->path))) {
+    if (is_served && (r->route.paths.n == 0 || route_explain_has_path(&r->route, j->input.path))) {
         vec_push(j, &r->route);
         catalog_put(j->catalog, r);
     } else if (is_served && j->has_readings) {
@@ -164,7 +172,7 @@ static enum router_result find_bypassed(struct job *j, const struct router *rout
     struct path_ambiguity a = {.router = router,
                                .request = request,
                                .target = m->target,
-                               .options = j->rq->admin->options.ambiguity_options,
+                               .options = j->admin.options.ambiguity_options,
                                .covers = covers,
                                .user = j};
     struct stored own = read_stored(j, m->target);
@@ -178,7 +186,7 @@ static enum router_result find_bypassed(struct job *j, const struct router *rout
 
 static bool may_read(const struct job *j, struct str ns)
 {
-    return roles_allow(j->rq->roles, &(struct model_ref){.kind = MODEL_ROUTE, .ns = ns},
+    return roles_allow(j->admin.rq->roles, &(struct model_ref){.kind = MODEL_ROUTE, .ns = ns},
                        ROLES_READ);
 }
 
@@ -223,8 +231,8 @@ static json_t *describe_winner(const struct route_explain *x, const struct model
 static json_t *create_result(const struct job *j, const char *result, struct str method)
 {
     return json_pack("{s:s, s:o, s:o, s:o, s:n, s:b, s:n, s:[], s:i}", "result", result, "host",
-                     json_text_string(j->input->head.host), "method", json_text_string(method),
-                     "path", json_text_string(j->input->path), "namespace", "preflight", 0, "route",
+                     json_text_string(j->input.head.host), "method", json_text_string(method),
+                     "path", json_text_string(j->input.path), "namespace", "preflight", 0, "route",
                      "others", "omitted", 0);
 }
 
@@ -254,11 +262,11 @@ static json_t *explain(struct job *j, const struct router *router, const char *n
                                           [ROUTER_NO_PATH] = "no_route",
                                           [ROUTER_NO_METHOD] = "method_not_allowed",
                                           [ROUTER_TOO_COMPLEX] = "path_match_limit"};
-    const struct http_head *head = &j->input->head;
-    struct router_request request = {.head = head, .method = head->method, .path = j->input->path};
+    const struct http_head *head = &j->input.head;
+    struct router_request request = {.head = head, .method = head->method, .path = j->input.path};
     struct router_match m __attribute__((uninitialized));
     if (str_eq(head->method, STR("OPTIONS")))
-        catalog_preflight_resolve(j->rq->admin->options.policies, router, &request);
+        catalog_preflight_resolve(j->admin.options.policies, router, &request);
     const struct catalog_route *bypassed = NULL;
     enum router_result result = router_select(router, &request, &m);
     if (result == ROUTER_FOUND && j->has_readings &&
@@ -292,10 +300,10 @@ static json_t *explain(struct job *j, const struct router *router, const char *n
 /* For a tcp or tls listener. Returns NULL if the caller may not read the winner. */
 static json_t *explain_stream(const struct job *j, const char *ns)
 {
-    const struct http_head *head = &j->input->head;
+    const struct http_head *head = &j->input.head;
     struct catalog_listeners_stream found;
     const bool matches = catalog_listeners_find_stream(catalog_listeners_of(j->catalog),
-                                                       j->input->port, head->host, &found);
+                                                       j->input.port, head->host, &found);
     const struct model_route *winner = matches ? found.route->model : NULL;
     ns = matches ? winner->ns : ns;
     if (!may_read(j, str_of(ns)))
@@ -317,11 +325,11 @@ static json_t *explain_stream(const struct job *j, const char *ns)
 /* Returns NULL if the caller may not read the namespace of the result. */
 static json_t *explain_listener(struct job *j)
 {
-    const struct http_head *head = &j->input->head;
+    const struct http_head *head = &j->input.head;
     const struct catalog_listeners *all = catalog_listeners_of(j->catalog);
-    const struct catalog_listener *l = catalog_listeners_find(all, j->input->port, head->host);
+    const struct catalog_listener *l = catalog_listeners_find(all, j->input.port, head->host);
     struct catalog_namespace *ns =
-        l != NULL ? catalog_listeners_namespace(l, head->host, j->input->path) : NULL;
+        l != NULL ? catalog_listeners_namespace(l, head->host, j->input.path) : NULL;
     if (ns == NULL)
         return create_result(j, "no_namespace", head->method);
     const struct model_listener *model = catalog_listeners_model(l);
@@ -339,21 +347,21 @@ static json_t *explain_listener(struct job *j)
         load(j, MODEL_ROUTE, str_of(is_open ? name : model->namespaces.v[i]), put_route);
     if (!model_listener_is_http(model))
         return explain_stream(j, name);
-    return explain(j, catalog_listeners_router(all, j->input->port, head->host), name);
+    return explain(j, catalog_listeners_router(all, j->input.port, head->host), name);
 }
 
 /* Returns NULL if the caller may not read the namespace. */
 static json_t *explain_host(struct job *j)
 {
-    const struct http_head *head = &j->input->head;
+    const struct http_head *head = &j->input.head;
     load(j, MODEL_NAMESPACE, STR(""), put_any);
     load(j, MODEL_DOMAIN, STR(""), put_any);
     load(j, MODEL_ROUTE, STR("default"), put_first); /* the fallback depends on having one */
     load(j, MODEL_LISTENER, STR(""), put_any);
     const struct catalog_listeners *all = catalog_listeners_of(j->catalog);
-    if (j->input->is_stream && !catalog_listeners_is_stream_port(all, j->input->port))
+    if (j->input.is_stream && !catalog_listeners_is_stream_port(all, j->input.port))
         return create_result(j, "no_route", STR("CONNECT"));
-    if (catalog_listeners_has_port(all, j->input->port))
+    if (catalog_listeners_has_port(all, j->input.port))
         return explain_listener(j);
     struct catalog_namespace *ns = catalog_find_namespace(j->catalog, head->host);
     if (ns == NULL) {
@@ -367,49 +375,60 @@ static json_t *explain_host(struct job *j)
     return explain(j, ns->router, name);
 }
 
-static void run(struct admin_request *rq, const struct explain_input *input)
+static void work(struct admin_job *job, struct store_read *read)
 {
-    const struct catalog_options options = {.default_namespace =
-                                                rq->admin->options.default_namespace,
-                                            .policies = rq->admin->options.policies};
-    struct job j = {.rq = rq,
-                    .read = admin_request_snapshot(rq),
-                    .input = input,
-                    .has_readings = rq->admin->options.ambiguity_options != 0 ||
-                                    path_readings_steps(input->path) != 0,
-                    .deadline_ns = now_mono_ns() + TIMEOUT_S * (uint64_t)NS_PER_S};
-    if (j.read == NULL)
-        return;
-    j.catalog = catalog_create(NULL, &options);
-    json_t *result = explain_host(&j);
-    store_read_end(j.read);
-    if (is_late(&j)) {
-        admin_response_error(rq, ADMIN_CODE_NODE_UNAVAILABLE,
+    struct job *j = container_of(job, struct job, admin);
+    const struct catalog_options options = {.default_namespace = job->options.default_namespace,
+                                            .policies = job->options.policies};
+    j->read = read;
+    j->has_readings =
+        job->options.ambiguity_options != 0 || path_readings_steps(j->input.path) != 0;
+    j->deadline_ns = now_mono_ns() + TIMEOUT_S * (uint64_t)NS_PER_S;
+    j->catalog = catalog_create(NULL, &options);
+    j->result = explain_host(j);
+    j->has_timed_out = is_late(j);
+    catalog_destroy(j->catalog);
+    vec_finish(j);
+}
+
+static void respond(struct admin_job *job)
+{
+    const struct job *j = container_of(job, struct job, admin);
+    if (j->has_timed_out) {
+        admin_response_error(job->rq, ADMIN_CODE_NODE_UNAVAILABLE,
                              "the explanation needs more than %d s", TIMEOUT_S);
-    } else if (result == NULL) {
-        admin_response_error(rq, ADMIN_CODE_FORBIDDEN,
+    } else if (j->result == NULL) {
+        admin_response_error(job->rq, ADMIN_CODE_FORBIDDEN,
                              "this URL belongs to a namespace in which you are not a viewer");
     } else {
-        admin_response_data(rq, 200, json_incref(result));
+        admin_response_data(job->rq, 200, json_incref(j->result));
     }
-    json_decref(result);
-    catalog_destroy(j.catalog);
-    vec_finish(&j);
+}
+
+static void destroy(struct admin_job *job)
+{
+    struct job *j = container_of(job, struct job, admin);
+    explain_input_finish(&j->input);
+    json_decref(j->result);
+    json_decref(j->body);
+    free(j);
 }
 
 void admin_explain_post(struct admin_request *rq)
 {
     struct model_problems problems = {0};
-    struct explain_input input;
     json_t *body = admin_request_object(rq);
     if (body == NULL)
         return;
-    explain_input_read(&input, body, rq->admin->options.path_flags, &problems);
-    if (problems.n > 0)
+    struct job *j = mem_alloc(sizeof(*j));
+    *j =
+        (struct job){.admin = {.work = work, .respond = respond, .destroy = destroy}, .body = body};
+    explain_input_read(&j->input, body, rq->admin->options.path_flags, &problems);
+    if (problems.n > 0) {
         admin_response_problems(rq, &problems);
-    else
-        run(rq, &input);
-    explain_input_finish(&input);
+        destroy(&j->admin);
+    } else {
+        admin_job_start(rq, &j->admin);
+    }
     model_problems_finish(&problems);
-    json_decref(body);
 }

@@ -2,12 +2,15 @@
  * "resources". */
 #include "admin/resources/admin_apply.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "admin/admin_job.h"
 #include "admin/admin_memory.h"
 #include "admin/admin_request.h"
 #include "admin/admin_response.h"
 #include "base/container.h"
+#include "base/mem.h"
 #include "base/utf8.h"
 #include "change/apply/change_apply.h"
 #include "codec/json/json.h"
@@ -16,7 +19,7 @@
 #include "model/fields.h"
 #include "model/suggestion.h"
 
-enum { SHOWN_MAX = 80 };
+enum { SHOWN_MAX = 80, LARGE_BYTES = 256 * 1024 };
 
 /* Options of the body, in camelCase or snake_case. */
 struct options {
@@ -27,6 +30,15 @@ struct options {
     bool allow_empty;
     bool take_over;
     bool exact;
+};
+
+struct submission {
+    struct admin_job job; /* parses a large body */
+    bool only_plan;
+    bool is_yaml;
+    struct buf text;
+    json_t *body;
+    struct err error; /* why body is NULL */
 };
 
 /* --- parsing the body --- */
@@ -45,26 +57,19 @@ static bool is_yaml(const struct admin_request *rq)
     return !str_starts(body, STR("{")) && !str_starts(body, STR("["));
 }
 
-/* Returns the body as a new object, or NULL after responding. */
-static json_t *parse_body(struct admin_request *rq)
+/* Returns the body as a new object, or NULL with e filled. */
+static json_t *parse_yaml(struct str text, struct err *e)
 {
-    struct err e = {0};
-    rq->has_lists = true;
-    if (rq->body.len == 0 || !is_yaml(rq))
-        return admin_request_object(rq);
-    if (!admin_memory_admit_yaml(rq))
-        return NULL;
-    json_t *body = yaml_parse(buf_str(&rq->body), NULL, NULL, NULL, &e);
-    if (json_is_null(body)) {
-        json_decref(body);
-        body = json_object();
-    }
-    if (body == NULL)
-        admin_response_error(rq, ADMIN_CODE_INVALID_BODY, "the body is not valid YAML: %s", e.msg);
-    else if (!json_is_object(body))
-        admin_response_error(rq, ADMIN_CODE_INVALID_BODY, "the body must be a map");
+    struct err syntax = {0};
+    json_t *body = yaml_parse(text, NULL, NULL, NULL, &syntax);
     if (json_is_object(body))
         return body;
+    if (json_is_null(body))
+        return json_object();
+    if (body == NULL)
+        (void)err_set(e, ERR_INVALID, "the body is not valid YAML: %s", syntax.msg);
+    else
+        (void)err_set(e, ERR_INVALID, "the body must be a map");
     json_decref(body);
     return NULL;
 }
@@ -234,8 +239,9 @@ void admin_apply_submit(struct admin_request *rq, struct change_apply_request *r
     change_apply(rq->admin->options.changes, rq->admin->options.store, request, on_applied, rq);
 }
 
-static void start(struct admin_request *rq, json_t *lists, const struct options *o, bool only_plan)
+static void start(const struct submission *s, json_t *lists, const struct options *o)
 {
+    struct admin_request *rq = s->job.rq;
     struct change_apply_request request = {
         .lists = lists,
         .default_ns = admin_request_ns(rq),
@@ -246,29 +252,72 @@ static void start(struct admin_request *rq, json_t *lists, const struct options 
         .adopt = o->take_over,
         .exact = o->exact,
         .plan = o->plan,
-        .dry_run = only_plan,
+        .dry_run = s->only_plan,
+        .is_large = s->job.is_slow,
         .source = STR("admin"),
     };
     admin_apply_submit(rq, &request);
 }
 
-static void run(struct admin_request *rq, bool only_plan)
+static void parse(struct admin_job *job, struct store_read *read)
 {
+    struct submission *s = container_of(job, struct submission, job);
+    (void)read;
+    s->body = s->is_yaml ? parse_yaml(buf_str(&s->text), &s->error)
+                         : admin_request_parse_object(buf_str(&s->text), &s->error);
+    buf_finish(&s->text);
+}
+
+static void submit(struct admin_job *job)
+{
+    const struct submission *s = container_of(job, struct submission, job);
     struct options o = {0};
     struct model_problems problems = {0};
-    json_t *body =
-        admin_request_allow_params(rq, ADMIN_REQUEST_BIT(NAMESPACE)) ? parse_body(rq) : NULL;
-    if (body == NULL)
+    if (s->body == NULL) {
+        admin_response_error(job->rq, ADMIN_CODE_INVALID_BODY, "%s", s->error.msg);
         return;
-    json_t *lists = read_body(body, &o, &problems);
+    }
+    json_t *lists = read_body(s->body, &o, &problems);
     check_options(&o, &problems);
     if (problems.n > 0)
-        admin_response_problems(rq, &problems);
+        admin_response_problems(job->rq, &problems);
     else
-        start(rq, lists, &o, only_plan);
+        start(s, lists, &o);
     model_problems_finish(&problems);
     json_decref(lists);
-    json_decref(body);
+}
+
+static void destroy(struct admin_job *job)
+{
+    struct submission *s = container_of(job, struct submission, job);
+    buf_finish(&s->text);
+    json_decref(s->body);
+    free(s);
+}
+
+static void run(struct admin_request *rq, bool only_plan)
+{
+    const bool yaml = rq->body.len > 0 && is_yaml(rq);
+    rq->has_lists = true;
+    if (!admin_request_allow_params(rq, ADMIN_REQUEST_BIT(NAMESPACE)) ||
+        !(yaml ? admin_memory_admit_yaml(rq) : admin_memory_admit_json(rq)))
+        return;
+    struct submission *s = mem_alloc(sizeof(*s));
+    *s = (struct submission){.job = {.work = parse,
+                                     .respond = submit,
+                                     .destroy = destroy,
+                                     .is_slow = rq->body.len > LARGE_BYTES,
+                                     .rq = rq},
+                             .only_plan = only_plan,
+                             .is_yaml = yaml};
+    admin_request_take_body(rq, &s->text);
+    if (s->job.is_slow) {
+        admin_job_start(rq, &s->job);
+        return;
+    }
+    parse(&s->job, NULL);
+    submit(&s->job);
+    destroy(&s->job);
 }
 
 void admin_apply_plan(struct admin_request *rq)

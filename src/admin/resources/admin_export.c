@@ -1,13 +1,16 @@
 #include "admin/resources/admin_export.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "admin/admin_authz.h"
+#include "admin/admin_job.h"
 #include "admin/admin_lookup.h"
 #include "admin/admin_request.h"
 #include "admin/admin_response.h"
-#include "admin/resources/admin_document.h"
 #include "admin/resources/admin_stored.h"
+#include "base/container.h"
+#include "base/mem.h"
 #include "change/apply/change_visibility.h"
 #include "change/change_memory.h"
 #include "change/validate/change_set.h"
@@ -17,16 +20,22 @@
 
 enum { TEXT_MAX = 256 * 1024 * 1024, LIST_NAME_SIZE = 32 };
 
+enum outcome { EXPORTED, NO_SET, NO_NAMESPACE, TOO_MUCH_MEMORY, INCOMPLETE, TOO_MUCH_TEXT };
+
 struct exporter {
+    struct admin_job job;
     struct admin_request *rq;
     struct store_read *read;
     enum model_kind kind;
     size_t memory; /* of the parsed resources */
     struct str ns;
-    bool of_set;
+    struct str set; /* empty: none */
+    bool is_yaml;
     json_t *list;
     struct change_visibility contents;
     bool is_incomplete; /* the set has members that the caller may not read */
+    enum outcome outcome;
+    struct buf text;
 };
 
 /* Returns true if the caller may export ref; viewers get no secrets. A set is exported completely
@@ -35,16 +44,14 @@ static bool may_export(struct exporter *x, const struct model_ref *ref)
 {
     if (change_visibility_may_see(&x->contents, x->read, x->rq->roles, ref))
         return true;
-    x->is_incomplete = x->of_set;
+    x->is_incomplete = x->set.len > 0;
     return false;
 }
 
 /* Omits the data of private documents, like that of secrets. An apply leaves both unchanged. */
-static void omit_private_data(const struct exporter *x, const struct model_ref *ref,
-                              json_t *resource)
+static void omit_private_data(struct exporter *x, const struct model_ref *ref, json_t *resource)
 {
-    if (ref->kind == MODEL_DOCUMENT &&
-        !admin_document_are_public(x->rq->admin, ref->ns, ref->collection))
+    if (!change_visibility_is_shown(&x->contents, x->read, ref))
         (void)json_object_del(resource, "data");
 }
 
@@ -73,8 +80,9 @@ static void add(struct exporter *x, struct str key, struct str value)
 
 static bool on_stored(void *user, struct str key, struct str value)
 {
-    add(user, key, value);
-    return true;
+    struct exporter *x = user;
+    add(x, key, value);
+    return !atomic_load(&x->job.is_canceled);
 }
 
 static bool on_member(void *user, struct str key)
@@ -84,7 +92,7 @@ static bool on_member(void *user, struct str key)
     const enum store_table table = x->kind == MODEL_DOCUMENT ? STORE_DOCUMENTS : STORE_RESOURCES;
     if (store_get(x->read, table, key, &value))
         add(x, key, value);
-    return true;
+    return !atomic_load(&x->job.is_canceled);
 }
 
 /* Documents are data, so they are exported only with a set that they belong to. */
@@ -112,24 +120,6 @@ static json_t *collect(struct exporter *x, struct str set)
     return all;
 }
 
-static void reply(struct admin_request *rq, json_t *all)
-{
-    const struct http_header *accept = http_head_find_name(&rq->x->request->headers, STR("Accept"));
-    struct buf text;
-    if (accept == NULL || !str_contains(accept->value, STR("yaml"))) {
-        admin_response_json(rq, 200, NULL, all);
-        return;
-    }
-    buf_init(&text, TEXT_MAX);
-    if (yaml_write(&text, all))
-        exchange_respond(rq->x, 200, NULL, STR("application/yaml"), buf_str(&text));
-    else
-        admin_response_error(rq, ADMIN_CODE_RESPONSE_TOO_LARGE,
-                             "the response is too large: export one namespace or set");
-    buf_finish(&text);
-    json_decref(all);
-}
-
 struct membership {
     const json_t *roles;
     bool found;
@@ -154,6 +144,73 @@ static bool set_is_visible(const struct admin_request *rq, struct store_read *re
     return m.found;
 }
 
+static enum outcome write_text(struct exporter *x)
+{
+    if (x->set.len > 0 && !set_is_visible(x->rq, x->read, x->set))
+        return NO_SET;
+    if (x->ns.len > 0 && !admin_stored_has_namespace(&x->job.options, x->read, x->ns))
+        return NO_NAMESPACE;
+    enum outcome outcome = EXPORTED;
+    json_t *all = collect(x, x->set);
+    if (is_too_large(x))
+        outcome = TOO_MUCH_MEMORY;
+    else if (x->is_incomplete)
+        outcome = INCOMPLETE;
+    else if (!(x->is_yaml ? yaml_write(&x->text, all) : json_text_write(&x->text, all)))
+        outcome = TOO_MUCH_TEXT;
+    json_decref(all);
+    return outcome;
+}
+
+static void work(struct admin_job *job, struct store_read *read)
+{
+    struct exporter *x = container_of(job, struct exporter, job);
+    x->read = read;
+    x->outcome = write_text(x);
+}
+
+static void respond(struct admin_job *job)
+{
+    const struct exporter *x = container_of(job, struct exporter, job);
+    struct admin_request *rq = x->rq;
+    switch (x->outcome) {
+    case EXPORTED:
+        exchange_respond(rq->x, 200, NULL,
+                         x->is_yaml ? STR("application/yaml") : STR("application/json"),
+                         buf_str(&x->text));
+        break;
+    case NO_SET:
+        admin_response_error(rq, ADMIN_CODE_NOT_FOUND, "set %.*s: not found", STR_ARG(x->set));
+        break;
+    case NO_NAMESPACE:
+        admin_response_error(rq, ADMIN_CODE_NOT_FOUND, "namespace %.*s: not found", STR_ARG(x->ns));
+        break;
+    case TOO_MUCH_MEMORY:
+        admin_response_error(rq, ADMIN_CODE_TOO_LARGE,
+                             "the export takes more than %d bytes of memory: export one namespace "
+                             "or a smaller set, or ask a global admin",
+                             CHANGE_MEMORY_MAX);
+        break;
+    case INCOMPLETE:
+        admin_response_error(rq, ADMIN_CODE_ROLE_REQUIRED,
+                             "to export the set %.*s needs the role for all its members, which is "
+                             "editor for secrets and private documents: ask an admin for it",
+                             STR_ARG(x->set));
+        break;
+    case TOO_MUCH_TEXT:
+        admin_response_error(rq, ADMIN_CODE_RESPONSE_TOO_LARGE,
+                             "the response is too large: export one namespace or set");
+        break;
+    }
+}
+
+static void destroy(struct admin_job *job)
+{
+    struct exporter *x = container_of(job, struct exporter, job);
+    buf_finish(&x->text);
+    free(x);
+}
+
 void admin_export_run(struct admin_request *rq)
 {
     const struct str set = admin_request_param(rq, ADMIN_REQUEST_SET);
@@ -162,33 +219,13 @@ void admin_export_run(struct admin_request *rq)
     if (!admin_request_allow_params(rq, ADMIN_REQUEST_BIT(NAMESPACE) | ADMIN_REQUEST_BIT(SET)) ||
         ((ns.len > 0 || set.len == 0) && !admin_authz_check(rq, &scope, ROLES_READ)))
         return;
-    struct store_read *read = admin_request_snapshot(rq);
-    if (read == NULL)
-        return;
-    if (set.len > 0 && !set_is_visible(rq, read, set)) {
-        admin_response_error(rq, ADMIN_CODE_NOT_FOUND, "set %.*s: not found", STR_ARG(set));
-    } else if (ns.len > 0 && !admin_stored_has_namespace(rq, read, ns)) {
-        admin_response_error(rq, ADMIN_CODE_NOT_FOUND, "namespace %.*s: not found", STR_ARG(ns));
-    } else {
-        struct exporter x = {.rq = rq, .read = read, .ns = ns, .of_set = set.len > 0};
-        json_t *all = collect(&x, set);
-        if (is_too_large(&x)) {
-            json_decref(all);
-            admin_response_error(
-                rq, ADMIN_CODE_TOO_LARGE,
-                "the export takes more than %d bytes of memory: export one namespace "
-                "or a smaller set, or ask a global admin",
-                CHANGE_MEMORY_MAX);
-        } else if (!x.is_incomplete) {
-            reply(rq, all);
-        } else {
-            json_decref(all);
-            admin_response_error(
-                rq, ADMIN_CODE_ROLE_REQUIRED,
-                "to export the set %.*s needs the role for all its members, which is "
-                "editor for secrets and private documents: ask an admin for it",
-                STR_ARG(set));
-        }
-    }
-    store_read_end(read);
+    const struct http_header *accept = http_head_find_name(&rq->x->request->headers, STR("Accept"));
+    struct exporter *x = mem_alloc(sizeof(*x));
+    *x = (struct exporter){.job = {.work = work, .respond = respond, .destroy = destroy},
+                           .rq = rq,
+                           .ns = ns,
+                           .set = set,
+                           .is_yaml = accept != NULL && str_contains(accept->value, STR("yaml"))};
+    buf_init(&x->text, TEXT_MAX);
+    admin_job_start(rq, &x->job);
 }

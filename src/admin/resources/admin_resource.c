@@ -54,7 +54,8 @@ void admin_resource_list(struct admin_request *rq)
     struct str given = given_ns(rq);
     struct buf prefix;
     buf_init(&prefix, STORE_KEY_MAX);
-    if (given.len > 0 && !str_eq(given, STR("*")) && !admin_stored_has_namespace(rq, read, given))
+    if (given.len > 0 && !str_eq(given, STR("*")) &&
+        !admin_stored_has_namespace(&rq->admin->options, read, given))
         admin_response_error(rq, ADMIN_CODE_NOT_FOUND, "namespace %.*s: not found", STR_ARG(given));
     else if (!list_prefix(&prefix, rq->kind, admin_request_ns(rq)))
         admin_response_error(rq, ADMIN_CODE_INVALID_PATH, "the namespace is too long");

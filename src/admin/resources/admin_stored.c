@@ -9,12 +9,12 @@
 
 enum { PAGE_BYTES_MAX = 32 * 1024 * 1024, PAGE_MEMORY_MAX = 256 * 1024 * 1024 };
 
-bool admin_stored_has_namespace(const struct admin_request *rq, struct store_read *read,
+bool admin_stored_has_namespace(const struct admin_options *o, struct store_read *read,
                                 struct str ns)
 {
     const struct model_ref ref = {.kind = MODEL_NAMESPACE, .name = ns};
     struct str value = {0};
-    const bool implied = rq->admin->options.default_namespace && str_eq(ns, STR("default"));
+    const bool implied = o->default_namespace && str_eq(ns, STR("default"));
     return implied || admin_lookup_find(read, &ref, &value);
 }
 

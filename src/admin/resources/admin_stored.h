@@ -5,7 +5,7 @@
 #include "admin/admin_request.h"
 
 /* Returns true if the namespace exists. "default" exists implicitly, unless it is disabled. */
-bool admin_stored_has_namespace(const struct admin_request *rq, struct store_read *read,
+bool admin_stored_has_namespace(const struct admin_options *o, struct store_read *read,
                                 struct str ns) __attribute__((warn_unused_result));
 
 /* Respond 404 for a missing resource, and 500 for an unreadable one. */

@@ -1,6 +1,6 @@
 /* The plan is built from a store snapshot, and each item requires the revision seen there. If the
  * state has changed, the plan is rebuilt; a request with an expected plan hash then fails. Planning
- * a whole state is slow, so its first attempt runs on a pool thread. */
+ * a whole state or large lists is slow, so its first attempt runs on a pool thread. */
 #include "change/apply/change_apply.h"
 
 #include <assert.h>
@@ -352,7 +352,7 @@ static void on_planned(void *user, bool is_closed)
 /* A restore is retried synchronously, so that it queues before any further change. */
 static void attempt(struct apply *a)
 {
-    if (a->request.is_restore && a->attempts == 0) {
+    if ((a->request.is_restore || a->request.is_large) && a->attempts == 0) {
         change_reader_run(change_get_reader(a->sink), build_plan, on_planned, a);
         return;
     }

@@ -29,6 +29,7 @@ struct change_apply_request {
     bool exact;            /* omitted fields get their defaults (change_omitted.h) */
     struct str plan;       /* expected plan hash, else CHANGED; "": any */
     bool dry_run;
+    bool is_large; /* plan on a thread; the caller must no longer read the entries of the lists */
     /* The lists are the whole state in store form: with accounts, timestamps and, in "members", set
      * memberships. Everything else is deleted. */
     bool is_restore;

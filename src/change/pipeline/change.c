@@ -1,6 +1,6 @@
 /* A change runs through these steps, and waits for the component in parentheses:
  *
- *   begin     (loop task) -> compile
+ *   begin     (loop task, route index) -> compile
  *   compile   (compiler, trial load) -> enter
  *   enter     (change_locks.h) locks acquired -> validate
  *   validate  invalid -> end; planned -> schema, or serve if nothing differs
@@ -160,9 +160,25 @@ static void drop_request(struct change *c)
     c->parts = (struct change_parts){.v = NULL};
 }
 
+/* Accounts and documents need no route index. A restore must not be overtaken while it waits. */
+static bool waits_for_index(const struct change *c)
+{
+    for (size_t i = 0; !c->is_restore && i < c->parts.n; i++) {
+        const enum model_kind kind = c->parts.v[i].ref.kind;
+        if (kind != MODEL_DOCUMENT && kind != MODEL_USER && kind != MODEL_TOKEN)
+            return true;
+    }
+    return false;
+}
+
 static void on_begin(struct loop_task *t)
 {
-    begin(container_of(t, struct change, begin));
+    struct change *c = container_of(t, struct change, begin);
+    if (c->result.error.code == ERR_OK && waits_for_index(c) &&
+        !route_index_prepare(c->sink->routes))
+        loop_schedule(c->sink->loop, t);
+    else
+        begin(c);
 }
 
 static bool is_exclusive(const struct change *c)

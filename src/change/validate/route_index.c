@@ -3,6 +3,7 @@
  * 130 bytes. */
 #include "change/validate/route_index.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,6 +19,8 @@
 #define ROUTES STR("route\0")
 
 enum { FIRST_SIZE = 64, LOAD_MAX = 2, STALE_BYTES_MAX = 64 * 1024 * 1024, HOST_MAX = 256 };
+
+enum { SLICE_ROUTES = 1000 }; /* decoded in one turn of the loop */
 
 enum term_kind { TERM_KEY, TERM_MATCH, TERM_USER, TERM_PATHLESS };
 
@@ -42,6 +45,8 @@ struct route_index {
     size_t size;              /* a power of two */
     size_t count;             /* of postings */
     struct buf stale;         /* keys of changed routes, each after its 16-bit length */
+    size_t stale_count;
+    struct buf unread; /* while the index is being built, the key at which that continues */
     struct loop_task update;
     uint64_t revision; /* the postings and the stale keys reflect all changes up to here */
 };
@@ -242,50 +247,103 @@ static void clear(struct route_index *x)
     x->buckets = NULL;
     x->size = 0;
     buf_finish(&x->stale);
+    x->stale_count = 0;
+    buf_finish(&x->unread);
     loop_unschedule(&x->update);
 }
 
 /* --- following the store --- */
 
-static void build(struct route_index *x, struct store_read *read)
+struct slice {
+    struct route_index *index;
+    size_t left;
+};
+
+static bool add_unread(void *user, struct str key, struct str value)
 {
-    struct str value = {0};
-    resize(x, FIRST_SIZE);
-    x->revision = store_get(read, STORE_META, STR("revision"), &value) ? store_u64_of(value) : 0;
-    store_each(read, STORE_RESOURCES, ROUTES, STR(""), add_stored, x);
+    struct slice *s = user;
+    if (s->left > 0) {
+        s->left--;
+        return add_stored(s->index, key, value);
+    }
+    const bool fits = buf_add(&s->index->unread, key);
+    assert(fits);
+    return false;
 }
 
-static void read_stale(struct route_index *x, struct store_read *read)
+static void read_unread(struct slice *s, struct store_read *read)
 {
-    for (struct str rest = buf_str(&x->stale); rest.len > 0;) {
+    struct buf from = s->index->unread;
+    buf_init(&s->index->unread, STORE_KEY_MAX);
+    store_each(read, STORE_RESOURCES, ROUTES, buf_str(&from), add_unread, s);
+    buf_finish(&from);
+}
+
+static void read_stale(struct slice *s, struct store_read *read)
+{
+    struct route_index *x = s->index;
+    for (; s->left > 0 && x->stale_count > 0; s->left--, x->stale_count--) {
         uint16_t len = 0;
         struct str value = {0};
-        memcpy(&len, rest.p, sizeof(len));
-        const struct str key = {rest.p + sizeof(len), len};
-        rest = str_skip(rest, sizeof(len) + len);
+        memcpy(&len, buf_str(&x->stale).p, sizeof(len));
+        const struct str key = {buf_str(&x->stale).p + sizeof(len), len};
         remove_key(x, key);
         if (store_get(read, STORE_RESOURCES, key, &value))
             (void)add_stored(x, key, value);
+        buf_consume(&x->stale, sizeof(len) + len);
     }
-    buf_finish(&x->stale);
+    if (x->stale_count == 0)
+        buf_finish(&x->stale);
 }
 
-/* If the store cannot be read now, the keys stay stale until the next change or lookup. */
-static void on_update(struct loop_task *t)
+/* Reads up to max routes. The slices of a build see different snapshots, but each route that
+ * changes meanwhile is stale, and is read again after the last slice. */
+static void catch_up(struct route_index *x, struct store_read *read, size_t max)
 {
-    struct route_index *x = container_of(t, struct route_index, update);
+    struct slice s = {x, max};
+    struct str value = {0};
+    const bool is_new = x->buckets == NULL;
+    if (is_new) {
+        resize(x, FIRST_SIZE);
+        x->revision =
+            store_get(read, STORE_META, STR("revision"), &value) ? store_u64_of(value) : 0;
+    }
+    if (is_new || x->unread.len > 0)
+        read_unread(&s, read);
+    read_stale(&s, read);
+}
+
+/* If the store cannot be read now, the rest waits for the next change or lookup. */
+static bool read_slice(struct route_index *x)
+{
     struct store_read *read = NULL;
     struct err e = {0};
     if (store_read_begin(x->store, &read, &e) != ERR_OK)
-        return;
-    read_stale(x, read);
+        return false;
+    catch_up(x, read, SLICE_ROUTES);
     store_read_end(read);
+    if (x->unread.len > 0 || x->stale_count > 0)
+        loop_schedule(x->loop, &x->update);
+    return true;
+}
+
+static void on_update(struct loop_task *t)
+{
+    (void)read_slice(container_of(t, struct route_index, update));
+}
+
+bool route_index_prepare(struct route_index *x)
+{
+    if (!ilist_linked(&x->update.node) && !read_slice(x))
+        return true; /* the lookup's caller reports the error */
+    return x->unread.len == 0 && x->stale_count <= SLICE_ROUTES;
 }
 
 /* Returns false if the key is a prefix, or there are too many. */
 static bool add_stale(struct route_index *x, struct str key)
 {
     const uint16_t len = (uint16_t)key.len;
+    x->stale_count++;
     return key.p[key.len - 1] != '\0' &&
            buf_add(&x->stale, (struct str){(const char *)&len, sizeof(len)}) &&
            buf_add(&x->stale, key);
@@ -313,6 +371,7 @@ struct route_index *route_index_create(struct loop *loop, struct store *store)
     x->store = store;
     x->update.run = on_update;
     buf_init(&x->stale, STALE_BYTES_MAX);
+    buf_init(&x->unread, STORE_KEY_MAX);
     return x;
 }
 
@@ -352,9 +411,7 @@ uint64_t route_index_find(struct route_index *x, struct store_read *read, struct
     *ret = (struct route_index_keys){0};
     if (terms->n == 0)
         return UINT64_MAX;
-    if (x->buckets == NULL)
-        build(x, read);
-    read_stale(x, read);
+    catch_up(x, read, SIZE_MAX);
 
     uint32_t *sorted = mem_calloc(terms->n, sizeof(*sorted));
     memcpy(sorted, terms->v, terms->n * sizeof(*sorted));

@@ -47,6 +47,10 @@ void route_index_destroy(struct route_index *x);
  * or at the next lookup. */
 void route_index_on_applied(struct route_index *x, const struct engine_applied *applied);
 
+/* Returns true if a lookup would be quick. Otherwise the index reads the routes in loop tasks: ask
+ * again in the next turn. */
+bool route_index_prepare(struct route_index *x) __attribute__((warn_unused_result));
+
 struct route_index_keys {
     VEC_OF(struct str);
 };

@@ -6,6 +6,7 @@
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -79,13 +80,19 @@ static enum err_code read_key(struct certificate *c, struct str key, struct err 
     return ERR_OK;
 }
 
+static SSL_CTX *test_ctx;
+
+static void create_test_ctx(void)
+{
+    test_ctx = SSL_CTX_new(TLS_server_method());
+}
+
 /* Rejects certificates that OpenSSL would not serve, such as those with a 1024-bit key or a SHA-1
  * signature. The SSL_CTX is cached, because creating one takes as long as a handshake. */
 static enum err_code check_strength(const struct certificate *c, struct err *e)
 {
-    static SSL_CTX *test_ctx;
-    if (test_ctx == NULL)
-        test_ctx = SSL_CTX_new(TLS_server_method());
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    (void)pthread_once(&once, create_test_ctx);
     SSL *ssl = test_ctx != NULL ? SSL_new(test_ctx) : NULL;
     assert(ssl != NULL);
     const bool accepted = SSL_use_cert_and_key(ssl, c->leaf, c->key, c->intermediates, 1) == 1;

@@ -5,6 +5,7 @@
 #include <openssl/decoder.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <pthread.h>
 
 #include "codec/x509/certificate_pem.h"
 
@@ -37,6 +38,8 @@ static EVP_PKEY *read_with_cached_decoders(struct str text)
     static OSSL_DECODER_CTX *decoders;
     static EVP_PKEY *key; /* the decoders' output */
     static bool encrypted;
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    (void)pthread_mutex_lock(&lock);
     if (decoders == NULL) {
         decoders =
             OSSL_DECODER_CTX_new_for_pkey(&key, "PEM", NULL, NULL, EVP_PKEY_KEYPAIR, NULL, NULL);
@@ -46,8 +49,10 @@ static EVP_PKEY *read_with_cached_decoders(struct str text)
     BIO *from = certificate_pem_open(text);
     key = NULL;
     (void)OSSL_DECODER_from_bio(decoders, from);
+    EVP_PKEY *decoded = key;
+    (void)pthread_mutex_unlock(&lock);
     (void)BIO_free(from);
-    return key;
+    return decoded;
 }
 
 struct evp_pkey_st *private_key_read(struct str text, bool *encrypted)

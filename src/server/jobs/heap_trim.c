@@ -14,6 +14,8 @@ static void *create_job(const struct job_env *env)
     struct malloc_trimmer *h = mem_alloc(sizeof(*h));
     /* malloc_trim() does not shrink the top of a thread's arena, and restores run on threads. */
     (void)mallopt(M_ARENA_MAX, 1);
+    /* Small chunks are merged as they are freed, not in one long pause at the next trim. */
+    (void)mallopt(M_MXFAST, 0);
     (void)mallopt(M_TRIM_THRESHOLD, 2 * MIB);
     (void)mallopt(M_MMAP_THRESHOLD, MIB);
     malloc_trimmer_init(h, env->loop, INTERVAL_MS);

@@ -1,4 +1,4 @@
-// Conflicts and references among thousands of routes. The apply is staged, and large enough that the store is reopened.
+// Conflicts, exports and diagnoses among thousands of routes. The apply is staged, and large enough that the store is reopened.
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { until, withGateway } from '../lib/gateway.mjs';
@@ -37,10 +37,28 @@ test('writes among thousands of routes are checked after an apply, an undo and a
     assert.equal(put.httpStatus, 201, put.text);
     await until('the new route is served', async () => (await gateway.proxy('/moved')).text === 'new', PATIENT.timeout);
 
+    // These run on a thread. An export that overlaps changes has both routes of one change.
+    const pair = (n) => ({ routes: ['r0', 'r999'].map((name) => ({ ...route(name, `/${name}/{id}`), tags: [`v${n}`] })) });
+    await send('POST', 'apply', pair(0));
+    const abandoned = ['export', 'doctor'].map((path) => gateway.admin('GET', `/api/v1/${path}`, undefined, { timeout: 10 }).catch(() => {}));
+    let exported;
+    const exporting = send('GET', 'export').then((response) => (exported = response));
+    for (let n = 1; exported === undefined; n++) assert.equal((await send('POST', 'apply', pair(n))).httpStatus, 200);
+    await Promise.all([exporting, ...abandoned]);
+    const [first, last] = ['r0', 'r999'].map((name) => exported.routes.find((r) => r.name === name));
+    assert.deepEqual(first.tags, last.tags);
+    await send('POST', 'apply', pair('other'));
+    const reapplied = await send('POST', 'apply', exported.text);
+    assert.deepEqual([reapplied.data.update, reapplied.data.unchanged], [2, COUNT + (exported.namespaces?.length ?? 0)]);
+    assert.equal((await send('POST', 'apply', exported.text.slice(0, -1))).code, 'invalid_body');
+    assert.equal((await send('GET', 'export?namespace=none')).httpStatus, 404);
+    assert.equal((await send('POST', 'route-explain', { url: 'http://localhost/r42/7' })).data.route.name, 'r42');
+    await gateway.put('service', { name: 'spare', urls: ['http://up.invalid'] });
+    assert.ok((await send('GET', 'doctor')).data.some((f) => f.check === 'service_unused' && f.name === 'spare'));
+
     const [control] = gateway.children('control');
     process.kill(control.pid, 'SIGKILL');
     await until('another control process runs', () => gateway.children('control').some((c) => c.pid !== control.pid), PATIENT.timeout);
     await until('it is ready', async () => (await gateway.admin('GET', '/readyz').catch(() => ({}))).status === 200, PATIENT.timeout);
-    await expectConflict('/moved');
-    await expectConflict('/r2/{id}');
+    await Promise.all([expectConflict('/moved'), expectConflict('/r999/{id}')]);
 }));
