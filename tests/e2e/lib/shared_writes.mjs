@@ -35,15 +35,21 @@ function changedLines(fd, seen) {
     return lines;
 }
 
+async function whileStopped({ pid }, fn) {
+    process.kill(pid, 'SIGSTOP');
+    try {
+        await fn();
+    } finally {
+        process.kill(pid, 'SIGCONT');
+    }
+}
+
 /** Returns an agent whose connection the other worker has accepted. */
 async function connectWithout(gateway, worker, path) {
     const agent = new http.Agent({ keepAlive: true, maxSockets: 1 });
-    process.kill(worker.pid, 'SIGSTOP');
-    try {
+    await whileStopped(worker, async () => {
         for (let i = 0; i < WARM_UP; i++) assert.equal((await gateway.proxy(path, { agent })).status, 200);
-    } finally {
-        process.kill(worker.pid, 'SIGCONT');
-    }
+    });
     return agent;
 }
 
@@ -65,15 +71,19 @@ export function sharedWrites(gateway, name, service = {}) {
         await gateway.put('route', { name, paths: [`/${name}`], methods: ['GET'], service: name });
         const agents = [];
         for (const worker of gateway.children('worker')) agents.push(await connectWithout(gateway, worker, `/${name}`));
-        changedLines(fd, seen);
+        // Observed requests are far slower than those so far, and would find their cells taken. So control collects now, but not later.
+        assert.equal((await gateway.admin('GET', '/metrics')).status, 200);
         const written = [];
-        for (const agent of agents) {
-            lines = [];
-            for (let i = 0; i < 2; i++) await gateway.proxy(`/${name}`, { agent }); // one for each endpoint
-            await until('the requests are counted', () => observe() > 0);
-            written.push(new Set(lines));
-            agent.destroy();
-        }
+        await whileStopped(gateway.children('control')[0], async () => {
+            changedLines(fd, seen);
+            for (const agent of agents) {
+                lines = [];
+                for (let i = 0; i < 2; i++) await gateway.proxy(`/${name}`, { agent }); // one for each endpoint
+                await until('the requests are counted', () => observe() > 0);
+                written.push(new Set(lines));
+                agent.destroy();
+            }
+        });
         return [...written[0]].filter((line) => written[1].has(line)).length;
     }).finally(() => closeSync(fd));
 }
