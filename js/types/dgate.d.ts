@@ -662,7 +662,7 @@ interface DGateContext<Options = Record<string, any>> {
      * Ends the request with an error in the gateway's format. status is 400 to 599. code, such as
      * "token_inactive", appears in logs and metrics. It does not throw, so return its result.
      */
-    reject(status: number, code: string, message: string, headers?: HeadersInit): DGateRejection;
+    reject(status: number, code: string, message: string, headers?: DGateHeadersInit): DGateRejection;
     /** Describes a route of this namespace, for ctx.fetchRoute(). Returns null if there is none. */
     describeRoute(name: string): DGateRouteDescription | null;
     /** Returns the matched route. */
