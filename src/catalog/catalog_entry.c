@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "catalog/catalog_reserved.h"
 #include "catalog/catalog_route.h"
+#include "catalog/packed_json.h"
 #include "route/path_pattern.h"
 #include "route/route_rule.h"
 #include "route/router.h"
@@ -147,6 +148,8 @@ struct catalog_entry *catalog_entry_create(struct catalog_entry_owner *owner,
     assert(r->kind == MODEL_ROUTE && json.len <= UINT32_MAX);
     const struct model_route *model = &r->route;
     struct patterns patterns = {0};
+    char *packed = mem_alloc(json.len + 1);
+    json = (struct str){packed, packed_json_pack(json, packed)};
     compile_patterns(model, &patterns);
     assert(patterns.n <= UINT16_MAX);
     struct catalog_entry *e = mem_alloc(sizeof(*e) + patterns.n * sizeof(struct path_pattern *) +
@@ -163,6 +166,7 @@ struct catalog_entry *catalog_entry_create(struct catalog_entry_owner *owner,
     char *text = (char *)(e->patterns + e->pattern_count);
     if (json.len > 0)
         memcpy(text, json.p, json.len);
+    free(packed);
     write_strings(text + json.len, model);
     add_details(e, policies, r);
     if (json.len > 0)
@@ -208,10 +212,13 @@ static __attribute__((noinline)) void build(struct catalog_entry *e)
 {
     struct err error = {0};
     struct model_resource *r = e->details->resource;
-    if (r != NULL)
+    if (r != NULL) {
         e->details->resource = NULL;
-    else
-        r = model_decode_stored(MODEL_ROUTE, (struct str){json_of(e), e->json_len}, &error);
+    } else {
+        const struct str json = packed_json_unpack((struct str){json_of(e), e->json_len});
+        r = model_decode_stored(MODEL_ROUTE, json, &error);
+        str_free(json);
+    }
     if (r == NULL)
         abort(); /* the same text was decoded before */
     e->route = e->owner->build(e->owner, r);

@@ -28,7 +28,7 @@ struct catalog_entry_details {
     struct model_resource *resource; /* in place of the JSON, until the route is built */
 };
 
-/* Read-only, except for replaced_by. */
+/* Read-only, except for replaced_by and has_lost. */
 struct catalog_entry {
     struct catalog_route *route; /* NULL until first use */
     struct catalog_entry_owner *owner;
@@ -37,9 +37,10 @@ struct catalog_entry {
     uint32_t replaced_by; /* the serial number of the last stage that replaced it */
     uint32_t json_len;
     uint16_t pattern_count;
-    bool has_paths;
-    bool has_policies;
-    /* Followed by the JSON, then by the namespace, the name, each method and "", with NULs. */
+    bool has_paths : 1;
+    bool has_policies : 1;
+    bool has_lost : 1; /* a conflict, when it last entered an index */
+    /* Followed by the packed JSON, then by the namespace, the name, each method and "", with NULs. */
     struct path_pattern *patterns[];
 };
 

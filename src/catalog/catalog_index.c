@@ -80,21 +80,24 @@ static void admit_waiting(struct catalog_index_namespace *s)
     size_t kept = 0;
     for (size_t i = 0; i < s->n; i++) {
         if (catalog_entry_register(s->v[i]->entry, s->router))
-            s->v[i]->had_conflict = false;
+            s->v[i]->entry->has_lost = false;
         else
             s->v[kept++] = s->v[i];
     }
     s->n = kept;
 }
 
-static void stop_waiting(struct catalog_index_namespace *s, const struct catalog_index_member *m)
+/* Returns false if m was not waiting. */
+static bool stop_waiting(struct catalog_index_namespace *s, const struct catalog_index_member *m)
 {
     size_t kept = 0;
     for (size_t i = 0; i < s->n; i++) {
         if (s->v[i] != m)
             s->v[kept++] = s->v[i];
     }
+    const bool was_waiting = kept < s->n;
     s->n = kept;
+    return was_waiting;
 }
 
 static void drop_member(struct catalog_index *x, struct catalog_index_namespace *s,
@@ -103,9 +106,7 @@ static void drop_member(struct catalog_index *x, struct catalog_index_namespace 
     hmap_remove(&s->members, &m->node);
     if (m->entry->details->listeners.n > 0)
         listener_routes_detach(&x->listeners, m->entry);
-    else if (m->had_conflict)
-        stop_waiting(s, m);
-    else
+    else if (!stop_waiting(s, m))
         catalog_entry_unregister(m->entry, s->router);
     catalog_entry_unref(m->entry);
     free(m);
@@ -124,12 +125,13 @@ void catalog_index_put(struct catalog_index *x, struct catalog_entry *e)
         drop_member(x, s, old);
     hmap_add(&s->members, &m->node, str_of(name));
     x->count++;
+    e->has_lost = false;
     if (e->details->listeners.n > 0) {
-        m->had_conflict = !listener_routes_attach(&x->listeners, e);
+        e->has_lost = !listener_routes_attach(&x->listeners, e);
     } else if (!catalog_entry_register(e, s->router)) {
         log_warn("proxy", "route %s/%s is not served: another route has one of its paths", s->name,
                  name);
-        m->had_conflict = true;
+        e->has_lost = true;
         vec_push(s, m); /* NOLINT(bugprone-sizeof-expression): a list of pointers */
     }
     if (replaces)

@@ -13,7 +13,6 @@ struct router;
 struct catalog_index_member {
     struct hmap_node node;       /* by name */
     struct catalog_entry *entry; /* holds a reference */
-    bool had_conflict;           /* when it was added */
 };
 
 /* It exists while it has members. */

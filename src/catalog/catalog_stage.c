@@ -142,7 +142,7 @@ static bool copy_next(struct catalog_stage *s)
         catalog_index_next(catalog_index_of(s->catalog), &s->cursor);
     if (m == NULL || m->entry->replaced_by == s->serial)
         return m != NULL;
-    if (m->had_conflict)
+    if (m->entry->has_lost)
         vec_push(&s->losers, (struct route_change){.next = m->entry});
     else
         catalog_index_put(s->index, m->entry);

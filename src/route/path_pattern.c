@@ -18,7 +18,8 @@ enum {
 };
 
 /* One allocation, because each worker holds the patterns of all routes. The parts are followed by
- * the text with a NUL, the canonical form with a NUL, and the literals. */
+ * the text with a NUL, the canonical form with a NUL, and the literals unless the text starts
+ * with them. */
 struct path_pattern {
     unsigned refs;
     uint16_t text_len;
@@ -432,14 +433,15 @@ static struct path_pattern *pack(const struct draft *d)
 {
     const struct str canonical = buf_str(&d->canonical);
     const struct str literals = {d->literals, d->literals_len};
+    const bool shares_text = str_starts(d->text, literals);
     struct path_pattern *p = mem_alloc(sizeof(*p) + d->n * sizeof(p->v[0]) + d->text.len + 1 +
-                                       canonical.len + 1 + literals.len);
+                                       canonical.len + 1 + (shares_text ? 0 : literals.len));
     p->refs = 1;
     p->text_len = (uint16_t)d->text.len;
     p->canonical_len = (uint16_t)canonical.len;
     p->n = d->n;
     char *text = (char *)(p->v + p->n);
-    char *literals_copy = text + d->text.len + 1 + canonical.len + 1;
+    char *literals_copy = shares_text ? text : text + d->text.len + 1 + canonical.len + 1;
     memcpy(text, d->text.p, d->text.len);
     memcpy(text + d->text.len + 1, canonical.p, canonical.len);
     memcpy(literals_copy, literals.p, literals.len);
