@@ -20,10 +20,13 @@ const PATIENCE_MS = 120000;
 const read = (...path) => readFileSync(join(...path), 'utf8');
 const get = async (path) => (await request(PROXY + path)).text;
 
+const children = [];
+
 class Process {
     constructor(command, folder = PROJECT) {
         this.child = spawn(...asUser(folder, command));
         this.output = '';
+        children.push(this.child);
         for (const stream of [this.child.stdout, this.child.stderr]) stream.on('data', (chunk) => (this.output += chunk));
         this.status = once(this.child, 'close').then(([status, signal]) => status ?? signal);
     }
@@ -104,7 +107,7 @@ test.before(async () => {
     await once(upstream.listen(7443, '127.0.0.1'), 'listening');
 });
 test.after(() => {
-    server?.child.kill();
+    for (const child of children) child.kill(); // a failed step leaves its server running
     pebble.stop();
     upstream.close();
 });
