@@ -125,6 +125,7 @@ interop: deps-interop release ## run third-party conformance suites: h2spec, gRP
 	node tests/interop/alerts.mjs
 	node tests/interop/step_ca.mjs
 	node tests/interop/packages.mjs
+	node tests/interop/webhooks.mjs
 	node tests/interop/mcp.mjs
 	node tests/interop/llm.mjs
 

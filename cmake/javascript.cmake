@@ -9,7 +9,7 @@ file(MAKE_DIRECTORY ${DGATE_JS_DIR})
 file(GLOB_RECURSE DGATE_JS_SOURCES CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/js/*.ts)
 set(runtime_sources ${DGATE_JS_SOURCES})
 list(FILTER runtime_sources INCLUDE REGEX "/js/(runtime|shared)/")
-list(FILTER DGATE_JS_SOURCES EXCLUDE REGEX "/js/(console|runtime)/") # no other bundle imports them
+list(FILTER DGATE_JS_SOURCES EXCLUDE REGEX "/js/(console|modules|runtime)/") # no other bundle imports them
 
 # Embeds a file as js_NAME and appends the object to the list.
 function(dgate_js_embed list name file)
@@ -119,6 +119,18 @@ foreach(source IN LISTS DGATE_JS_POLICIES)
         VERBATIM)
     dgate_js_embed(DGATE_JS_POLICY_OBJECTS policy_${name} ${compiled})
 endforeach()
+# Built-in modules: js/modules/NAME.ts, as the table of src/model/builtin_modules.h.
+set(DGATE_BUILTIN_MODULES ${DGATE_JS_DIR}/builtin_modules_files.c)
+file(GLOB builtin_files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/js/modules/*.ts)
+set(builtin_modules ${builtin_files})
+list(FILTER builtin_modules EXCLUDE REGEX "\\.test\\.ts$")
+add_custom_command(
+    OUTPUT ${DGATE_BUILTIN_MODULES}
+    COMMAND node tools/compile-modules.mjs ${DGATE_JS_DIR}/compiler.js ${DGATE_BUILTIN_MODULES} ${builtin_modules}
+    DEPENDS ${builtin_files} ${DGATE_JS_DIR}/compiler.js ${CMAKE_SOURCE_DIR}/tools/compile-modules.mjs
+    WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}
+    COMMENT "Compiling js/modules"
+    VERBATIM)
 # A CommonJS module, like the compiler's output. Function names are kept for stack traces. Async
 # functions are lowered to then() calls, which propagate the async context.
 dgate_js_bundle(DGATE_JS_TOOL_OBJECTS tool_test tool/test/index.ts --format=cjs --target=safari16.4 --external:dgate/* --keep-names

@@ -6,10 +6,11 @@
 //
 // Without FILE it processes docs/, and fails if a table has no region there. --check writes nothing and
 // fails if a region is out of date. DGATE_BIN names the folder of the programs (default: build/bin).
+// It also creates the page of a new built-in module.
 // REGIONS below lists the keys.
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, observe } from './reference/sources.mjs';
+import { builtinModules, describe, observe } from './reference/sources.mjs';
 
 const REGION = /^(<!-- generated: (.+?) -->\n)[^]*?^(<!-- end generated -->)$/gm;
 
@@ -102,6 +103,42 @@ function policyTable(name, allKeys) {
     return fieldTable(fields, (f) => (/ |^(none|all|never)$/.test(f.default) ? prose(f.default) : code(f.default)));
 }
 
+// --- Built-in modules ---
+
+function optionType(schema) {
+    if (schema.enum) return schema.enum.map(code).join(', ');
+    if (schema['x-reference']) return `name of a ${schema['x-reference']}`;
+    if (schema.type === 'array') return `list: ${optionType(schema.items ?? {})}`;
+    const type = [schema.type ?? 'any'].flat().join(' or ');
+    return schema.minimum === undefined ? type : `${type}, ${schema.minimum} ${schema.maximum === undefined ? 'or more' : `to ${schema.maximum}`}`;
+}
+
+function optionRows(schema, prefix = '') {
+    return Object.entries(schema.properties ?? {}).flatMap(([name, option]) => {
+        const given = option.default === undefined ? '' : code(typeof option.default === 'string' && option.default !== '' ? option.default : JSON.stringify(option.default));
+        const buffers = option['x-buffers'] ? `; buffers the ${[option['x-buffers']].flat().join(' and ')} body` : '';
+        const row = [code(prefix + name), optionType(option), schema.required?.includes(name) ? 'required' : given, prose((option.description ?? '') + buffers)];
+        return [row, ...optionRows(option, `${prefix}${name}.`), ...optionRows(option.items ?? {}, `${prefix}${name}[].`)];
+    });
+}
+
+function moduleSection(name) {
+    const schema = builtinModules().get(name);
+    if (schema === undefined) throw new Error('is not a built-in module');
+    const rows = optionRows(schema);
+    const buffers = schema['x-buffers'] ? ` It buffers the ${[schema['x-buffers']].flat().join(' and ')} body.` : '';
+    return `${prose(schema.description)}${buffers}\n\n${rows.length > 0 ? table(['Option', 'Type', 'Default', 'Description'], rows) : 'It has no options.'}`;
+}
+
+const moduleIndex = () => table(['Module', 'Description'], [...builtinModules()].map(([name, schema]) => [`[${code(`dgate:${name}`)}](${name}.md)`, prose(schema.description)]));
+
+function createModulePages() {
+    for (const name of builtinModules().keys()) {
+        const page = `docs/reference/built-in-modules/${name}.md`;
+        if (!existsSync(page)) writeFileSync(page, `# dgate:${name}\n\n<!-- generated: module ${name} -->\n<!-- end generated -->\n`);
+    }
+}
+
 // --- Command lines ---
 
 function optionTable(options) {
@@ -160,6 +197,8 @@ const REGIONS = {
     config: ([section]) => configTable(section), // config general | SECTION | restart | legacy
     resource: ([kind]) => resourceTable(kind), // resource KIND
     policy: ([name], allKeys) => policyTable(name, allKeys), // policy cors, policy auth.jwt
+    module: ([name]) => moduleSection(name), // module webhook
+    modules: () => moduleIndex(), // modules
     command: ([program, part]) => commandLine(program, part), // command PROGRAM options | commands | kinds | actions
     metrics: ([group]) => metricTable(group), // metrics GROUP
     admin: () => operationTable(), // admin operations
@@ -174,6 +213,8 @@ function requiredKeys() {
         ...policies.map((p) => `policy ${p.name.split('.')[0]}`),
         ...['options', 'commands', 'kinds', 'actions'].map((part) => `command dgate-cli ${part}`),
         ...['options', 'commands'].map((part) => `command dgate-runtime ${part}`),
+        ...[...builtinModules().keys()].map((name) => `module ${name}`),
+        'modules',
         'command dgate commands',
         'command dgate-server options',
         ...Object.keys(METRIC_GROUPS).map((group) => `metrics ${group}`),
@@ -203,6 +244,7 @@ async function fill(text, allKeys) {
 
 const check = process.argv.includes('--check');
 const named = process.argv.slice(2).filter((arg) => arg !== '--check');
+if (!check) createModulePages();
 const pages = markdownIn('docs');
 const allKeys = pages.flatMap((file) => keysIn(readFileSync(file, 'utf8')));
 const problems = [];

@@ -14,6 +14,7 @@ import { checkedProgram, emitLowered, type Dialect } from "./lowering";
 import { emitJavaScript, type Emitted } from "./modules";
 import { handlersOf, type Handlers } from "./handlers";
 import { implicitTail } from "./names";
+import { optionsSchemaOf } from "./options_schema";
 import { checkPatterns } from "./patterns";
 import { Problems, type Problem } from "./problems";
 import { survey, type Survey } from "./survey";
@@ -47,6 +48,7 @@ export interface Compiled extends Handlers, ExportFacts {
     readsResponseBody: boolean;
     watchesEvents?: true;
     errorFormats?: unknown[];
+    optionsSchema?: object;
     dynamicImports?: string[];
     importedNames?: string[][]; // for each of imports
     exportedNames?: string[];
@@ -173,6 +175,7 @@ class Compilation {
         const { api, builtins } = this.request;
         const facts = analyse(this.#file, this.#problems, api ?? "auto", builtins ?? []);
         const errorFormats = errorFormatsOf(this.#file, facts.exports, this.#problems);
+        const optionsSchema = optionsSchemaOf(this.#file, facts.exports, this.#problems);
         if (!this.#problems.none()) return this.#refused();
         const emitted = this.#emit(
             facts.functions,
@@ -199,6 +202,7 @@ class Compilation {
                 readsResponseBody: facts.readsResponseBody,
                 ...(facts.watchesEvents && { watchesEvents: true }),
                 ...(errorFormats !== undefined && { errorFormats }),
+                ...(optionsSchema !== undefined && { optionsSchema }),
                 ...(facts.dynamicImports.size > 0 && { dynamicImports: [...facts.dynamicImports] }),
                 ...(imported !== undefined && { importedNames: imported }),
                 ...(exported !== undefined && { exportedNames: exported }),

@@ -4,6 +4,7 @@ import type { ComponentChildren } from 'preact';
 import { useId, useRef, useState } from 'preact/hooks';
 import { message, type Fields, type Json, type Problem } from './api.js';
 import { ConditionsField } from './conditions.js';
+import { ModulesField, OtherOptionsField } from './module_options.js';
 import { policyIdOf, shortFieldsOf, titleOf } from './policies.js';
 import { PolicyCards } from './policy_cards.js';
 import { canBeDisabled, isUnset, REDACTED, labelOf, listSchemaOf, sectionOf, shapeOf, type Schema } from './schema.js';
@@ -19,7 +20,7 @@ export interface CommonProps {
     readonly?: boolean;
 }
 
-interface FieldProps extends CommonProps {
+export interface FieldProps extends CommonProps {
     schema: Schema;
     value: Json | undefined;
     set: (value: Json | undefined) => void;
@@ -285,7 +286,7 @@ function GroupField(p: FieldProps) {
     );
 }
 
-function Field(p: FieldProps) {
+export function Field(p: FieldProps) {
     if (p.path === `when.${p.name}`) return <ConditionsField label={fieldLabel(p)} path={p.path} value={p.value} set={p.set} readonly={p.readonly} errors={p.problems.filter(e => isWithin(e.path, p.path))} />;
     const shape = shapeOf(p.schema);
     // A checkbox cannot show a default that depends on the request.
@@ -293,6 +294,8 @@ function Field(p: FieldProps) {
     const Shape = isCheckbox ? CheckboxField : shape === 'list' ? ListField : shape === 'entries' ? EntriesField : shape === 'map' ? MapField : shape === 'group' ? GroupField : ScalarField;
     return <Shape {...p} />;
 }
+
+const Member = (p: FieldProps) => (p.schema['x-modules'] ? <OtherOptionsField {...p} /> : <Field {...p} />);
 
 interface FieldsProps extends CommonProps {
     schema: Schema;
@@ -310,8 +313,10 @@ export function SchemaFields({ schema, value, set, path = '', only = () => true,
                     <legend>Policies</legend>
                     <PolicyCards problems={rest.problems} namespace={rest.namespace} suggest={rest.suggest} readonly={rest.readonly} schema={schema} value={value} set={set} path={path} />
                 </fieldset>
+            ) : name === 'modules' && path === '' ? (
+                <ModulesField key={name} {...rest} schema={s} name={name} path={name} resource={value} resourceSchema={schema} setResource={set} />
             ) : (
-                <Field key={name} {...rest} schema={s} name={name} path={path === '' ? name : `${path}.${name}`} value={value[name]} required={schema.required?.includes(name)}
+                <Member key={name} {...rest} schema={s} name={name} path={path === '' ? name : `${path}.${name}`} value={value[name]} required={schema.required?.includes(name)}
                     set={v => {
                         const next = { ...value };
                         if (v === undefined) delete next[name];

@@ -24,6 +24,10 @@ export interface Schema {
     'x-default'?: Json;
     /** The value that clears a field which a PUT keeps if it is omitted. */
     'x-reset'?: Json;
+    /** On moduleOptions: the options schemas of the built-in modules. They have default and x-reference. */
+    'x-modules'?: Record<string, Schema>;
+    default?: Json;
+    'x-reference'?: string;
 }
 
 let all: Promise<Record<string, Schema>> | undefined;
@@ -63,6 +67,18 @@ export function schemaOf(kind: string): Promise<Schema> {
         return input;
     });
 }
+
+/** Converts an options schema to one for a form. What no control can show is edited as JSON. */
+function forForm(s: Schema): Schema {
+    const hasControl = s.anyOf === undefined && (s.type !== 'array' || ['string', 'integer', 'number'].includes(s.items?.type ?? '') || s.items?.properties !== undefined);
+    const isPlainMap = s.type !== 'object' || typeof s.additionalProperties !== 'object' || ['string', 'integer', 'number'].includes(s.additionalProperties.type ?? '');
+    if (!hasControl || !isPlainMap || s.enum?.some(choice => typeof choice !== 'string')) return { description: s.description };
+    const properties = s.properties && Object.fromEntries(Object.entries(s.properties).map(([name, each]) => [name, forForm(each)]));
+    return { ...s, properties, items: s.items && forForm(s.items), 'x-default': s.default };
+}
+
+/** Returns the form schemas of the built-in modules by name, given the schema of moduleOptions. */
+export const builtinModulesOf = (s?: Schema): Map<string, Schema> => new Map(Object.entries(s?.['x-modules'] ?? {}).map(([name, each]) => [name, forForm(each)]));
 
 export type Shape = 'text' | 'long' | 'number' | 'flag' | 'choice' | 'list' | 'entries' | 'map' | 'group' | 'duration' | 'json';
 
@@ -114,9 +130,19 @@ export function withoutEmpty(fields: Fields, schema: Schema = {}, path = ''): Fi
     return Object.fromEntries(Object.entries(fields).flatMap(([name, v]) => {
         if (v instanceof InvalidInput) throw new ApiError(0, '', `${path}${name}: ${v.problem}`, [{ path: path + name, error: v.problem }]);
         const s = schema.properties?.[name];
+        if (s?.['x-modules'] && isMap(v)) return [[name, cleanOptions(v, builtinModulesOf(s), fields.modules)]];
         if (s !== undefined && ['json', 'map'].includes(shapeOf(s))) return [[name, v]];
         const result = clean(v, path + name, s);
         return isUnset(result) ? [] : [[name, result]];
+    }));
+}
+
+/** Drops the empty options of built-in modules, and all of those that are no longer listed. */
+function cleanOptions(options: Fields, builtins: Map<string, Schema>, modules: Json | undefined): Fields {
+    const names = Array.isArray(modules) ? modules : [];
+    return Object.fromEntries(Object.entries(options).flatMap(([name, v]): [string, Json][] => {
+        if (!builtins.has(name) || !isMap(v)) return [[name, v]];
+        return names.includes(name) ? [[name, withoutEmpty(v, builtins.get(name), `modules[${names.indexOf(name)}].options.`)]] : [];
     }));
 }
 

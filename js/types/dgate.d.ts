@@ -816,6 +816,27 @@ interface DGateBody {
 declare module "dgate" {
     /** The request context that each handler receives. */
     export type Context<Options = Record<string, any>> = DGateContext<Options>;
+    /** A JSON Schema with DGate's annotations. */
+    export interface OptionSchema {
+        /** The value names a secret or a service, which must exist. */
+        "x-reference"?: "secret" | "service";
+        /** Buffers that body: always at the root, and on an option while it is set. */
+        "x-buffers"?: "request" | "response" | readonly ("request" | "response")[];
+        /** In a built-in module: the store format that introduced the module or the option. */
+        "x-since"?: number;
+        /** The value in ctx.options if the route gives none. */
+        default?: unknown;
+        description?: string;
+        properties?: Record<string, OptionSchema | boolean>;
+        items?: OptionSchema | boolean;
+        additionalProperties?: OptionSchema | boolean;
+        [keyword: string]: unknown;
+    }
+    /** The type of "export const optionsSchema". */
+    export interface OptionsSchema extends OptionSchema {
+        $schema: "dgate:options";
+        type: "object";
+    }
     /** How a request ended: the second argument of requestFinished. */
     export type Outcome = DGateOutcome;
     /** The result of ctx.reject(). */

@@ -42,8 +42,10 @@ function detail(e: ErrorObject): string {
     return "";
 }
 
+const messageOf = (e: ErrorObject): string => (e.keyword === "false schema" ? "is not allowed here" : (e.message ?? "is not valid"));
+
 function describe(root: string, errors: ErrorObject[] | null | undefined): string[] {
-    const texts = (errors ?? []).map((e) => `${root}${e.instancePath} ${e.message ?? "is not valid"}${detail(e)}`);
+    const texts = (errors ?? []).map((e) => `${root}${e.instancePath} ${messageOf(e)}${detail(e)}`);
     return [...new Set(texts)].slice(0, PROBLEMS_MAX);
 }
 

@@ -17,6 +17,7 @@
 #include "catalog/catalog_service.h"
 #include "catalog/catalog_slot.h"
 #include "catalog/domain_tls.h"
+#include "model/builtin_modules.h"
 #include "node/node_segment.h"
 #include "policy/policy.h"
 #include "route/host_pattern.h"
@@ -682,7 +683,7 @@ const struct model_module *catalog_find_module(const struct catalog *c, struct s
 {
     const struct ns_entry *s = entry_find(c, ns);
     const struct catalog_slot *slot = s != NULL ? catalog_slot_find(&s->modules, name) : NULL;
-    return slot != NULL && slot->module != NULL ? &slot->module->module : NULL;
+    return slot != NULL ? catalog_slot_module(slot) : builtin_modules_find(name);
 }
 
 struct ilist *catalog_handlers(struct catalog *c)

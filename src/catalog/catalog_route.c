@@ -161,8 +161,8 @@ const struct model_module **catalog_route_modules(struct catalog_route *r,
         assert(slot != NULL);
         if (canary != NULL && strcmp(slot->name, canary->version_of) == 0)
             list[(*count)++] = canary;
-        else if (slot->module != NULL)
-            list[(*count)++] = &slot->module->module;
+        else if (catalog_slot_module(slot) != NULL)
+            list[(*count)++] = catalog_slot_module(slot);
         else
             *missing = slot->name;
     }

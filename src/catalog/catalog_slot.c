@@ -5,6 +5,7 @@
 
 #include "base/mem.h"
 #include "catalog/catalog_service.h"
+#include "model/builtin_modules.h"
 #include "model/model.h"
 #include "upstream/retry_budget.h"
 
@@ -71,4 +72,9 @@ void catalog_slot_set_module(struct hmap *m, struct catalog_slot *s, struct mode
     model_destroy(s->module);
     s->module = module;
     drop_if_empty(m, s);
+}
+
+const struct model_module *catalog_slot_module(const struct catalog_slot *s)
+{
+    return s->module != NULL ? &s->module->module : builtin_modules_find(str_of(s->name));
 }

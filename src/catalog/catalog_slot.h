@@ -9,6 +9,7 @@
 
 struct catalog_route;
 struct catalog_service;
+struct model_module;
 struct model_resource;
 
 /* Only the catalog changes a slot. It exists while it has content or references. */
@@ -42,5 +43,8 @@ void catalog_slot_release(struct hmap *m, struct catalog_slot_ref *u);
 void catalog_slot_set_service(struct hmap *m, struct catalog_slot *s,
                               struct catalog_service *service);
 void catalog_slot_set_module(struct hmap *m, struct catalog_slot *s, struct model_resource *module);
+
+/* Returns the slot's module, or else the built-in module of its name, or NULL. */
+const struct model_module *catalog_slot_module(const struct catalog_slot *s);
 
 #endif

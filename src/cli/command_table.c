@@ -21,6 +21,7 @@
 #include "cli/apply/revert_command.h"
 #include "cli/apply/rollback_command.h"
 #include "cli/completion_command.h"
+#include "cli/dev/builtin_command.h"
 #include "cli/dev/dev_command.h"
 #include "cli/dev/schema_command.h"
 #include "cli/kong/import_command.h"
@@ -49,15 +50,15 @@ static const struct command *const LOCAL[] = {&project_commands_init, &local_dev
                                               &run_command,           &reload_command};
 
 static const struct command *const COMMON[] = {
-    &apply_command,        &diff_command,       &plan_command,       &expand_command,
-    &export_command,       &import_command,     &history_command,    &revert_command,
-    &rollback_command,     &backup_command,     &restore_command,    &dev_command,
-    &logs_command,         &failures_command,   &trace_command,      &doctor_command,
-    &events_command,       &stats_command,      &top_command,        &usage_command,
-    &login_command,        &logout_command,     &context_command,    &change_password_command,
-    &status_command,       &cluster_command,    &encryption_command, &health_command,
-    &version_command,      &completion_command, &schema_command,     &credential_command,
-    &hash_password_command};
+    &apply_command,      &diff_command,         &plan_command,       &expand_command,
+    &export_command,     &import_command,       &history_command,    &revert_command,
+    &rollback_command,   &backup_command,       &restore_command,    &dev_command,
+    &logs_command,       &failures_command,     &trace_command,      &doctor_command,
+    &events_command,     &stats_command,        &top_command,        &usage_command,
+    &login_command,      &logout_command,       &context_command,    &change_password_command,
+    &status_command,     &cluster_command,      &encryption_command, &health_command,
+    &version_command,    &completion_command,   &schema_command,     &builtin_command,
+    &credential_command, &hash_password_command};
 
 const struct command *command_table_at(size_t i)
 {

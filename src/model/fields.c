@@ -669,7 +669,8 @@ static const struct fields_field route_fields[] = {
      AT(route.modules),
      .max = MODEL_NAME_MAX,
      .check = checks_name,
-     .doc = "modules in the same namespace, in execution order; an entry may be {name, options}"},
+     .doc = "modules in the same namespace, or built-in ones such as dgate:webhook, in execution "
+            "order; an entry may be {name, options}"},
     {.name = "moduleOptions",
      .alias = "module_options",
      .type = FIELDS_JSON,

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "codec/json/json.h"
+#include "model/builtin_modules.h"
 #include "model/fields.h"
 #include "model/scalar.h"
 
@@ -169,9 +170,46 @@ json_t *module_options_of(const struct model_route *r, const struct model_module
     return json_object_get(r->module_options, name);
 }
 
+static void add_builtins(json_t *name, json_t *entry)
+{
+    json_t *names = json_array();
+    json_t *cases = json_array();
+    for (const struct builtin_modules_file *f = builtin_modules_files; f->name != NULL; f++) {
+        (void)json_array_append_new(names, json_string(f->name));
+        (void)json_array_append_new(
+            cases, json_pack("{s:{s:[s], s:{s:{s:s}}}, s:{s:{s:o}}}", "if", "required", "name",
+                             "properties", "name", "const", f->name, "then", "properties",
+                             "options", json_deep_copy(builtin_modules_schema(f->name))));
+    }
+    (void)json_object_set_new(name, "examples", names);
+    (void)json_object_set_new(entry, "allOf", cases);
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): our own schemas */
+json_t *module_options_offer_builtins(json_t *schema)
+{
+    const json_t *properties = json_object_get(schema, "properties");
+    const char *key = NULL;
+    json_t *member = NULL;
+    if (json_object_get(properties, "name") != NULL &&
+        json_object_get(properties, "options") != NULL) {
+        add_builtins(json_object_get(properties, "name"), schema);
+        return schema;
+    }
+    json_object_foreach(schema, key, member)
+    {
+        (void)module_options_offer_builtins(member);
+    }
+    for (size_t i = 0; i < json_array_size(schema); i++)
+        (void)module_options_offer_builtins(json_array_get(schema, i));
+    return schema;
+}
+
 json_t *module_options_entry_schema(json_t *name)
 {
-    return json_pack("{s:[O, {s:s, s:{s:o, s:{s:s, s:b}}, s:[s], s:b}]}", "anyOf", name, "type",
-                     "object", "properties", "name", name, "options", "type", "object",
-                     "additionalProperties", 1, "required", "name", "additionalProperties", 0);
+    json_t *entry =
+        json_pack("{s:s, s:{s:O, s:{s:s, s:b}}, s:[s], s:b}", "type", "object", "properties",
+                  "name", name, "options", "type", "object", "additionalProperties", 1, "required",
+                  "name", "additionalProperties", 0);
+    return json_pack("{s:[o, o]}", "anyOf", name, entry);
 }

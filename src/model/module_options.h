@@ -31,4 +31,8 @@ json_t *module_options_of(const struct model_route *r, const struct model_module
  * name. */
 json_t *module_options_entry_schema(json_t *name) __attribute__((warn_unused_result));
 
+/* Makes editors offer the built-in modules and their options, in each {name, options} of the
+ * schema. Returns schema. */
+json_t *module_options_offer_builtins(json_t *schema);
+
 #endif

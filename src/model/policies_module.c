@@ -70,18 +70,3 @@ void policies_module_each(const json_t *policies, policies_module_fn fn, void *u
 {
     policies_each_reference(policies, on_reference, &(struct walk){policies, fn, user});
 }
-
-static void on_any(void *user, enum model_kind kind, const char *name, const char *path)
-{
-    bool *found = user;
-    (void)name;
-    (void)path;
-    *found = *found || kind == MODEL_MODULE;
-}
-
-bool policies_module_any(const json_t *policies)
-{
-    bool found = false;
-    policies_each_reference(policies, on_any, &found);
-    return found;
-}

@@ -39,7 +39,4 @@ typedef void (*policies_module_fn)(void *user, const char *section, const char *
 /* Calls fn for each module that policies (may be NULL) selects. */
 void policies_module_each(const json_t *policies, policies_module_fn fn, void *user);
 
-/* Returns true if there is such a module. */
-bool policies_module_any(const json_t *policies);
-
 #endif

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "model/options_schema.h"
 #include "model/policies_module.h"
 #include "runtime/harness.h"
 
@@ -13,7 +14,8 @@ struct loading {
     struct model_problems *problems;
 };
 
-static void check(const struct loading *l, const char *section, const struct source *file)
+static void check(const struct loading *l, const char *section, const struct source *file,
+                  json_t *options)
 {
     char path[POLICIES_PATH_SIZE];
     struct err e = {0};
@@ -21,6 +23,11 @@ static void check(const struct loading *l, const char *section, const struct sou
     (void)snprintf(path, sizeof(path), "%s.name", section);
     if (policies_field_at(path)->check_target(module, &e) != ERR_OK)
         model_problems_add(l->problems, path, "%s", e.msg);
+    json_t *given = options != NULL ? json_incref(options) : json_object();
+    if (!memory_schema_check_options(&l->harness->state.schema, options_schema_of(file->compiled),
+                                     file->name, given, &e))
+        model_problems_add(l->problems, section, "%s", e.msg);
+    json_decref(given);
     model_destroy(module);
 }
 
@@ -28,11 +35,10 @@ static void load(void *user, const char *section, const char *name, json_t *opti
 {
     const struct loading *l = user;
     const struct source *file = sources_find(l->sources, NULL, name, l->problems);
-    (void)options;
     if (file == NULL) {
         model_problems_add(l->problems, section, "no file found for module \"%s\"", name);
     } else if (sources_load(l->sources, file, l->list, l->problems)) {
-        check(l, section, file);
+        check(l, section, file, options);
         (void)json_object_set_new(policies_value_at(l->policies, section), "name",
                                   json_string(file->name));
     }

@@ -11,6 +11,7 @@
 #include "bundle/project.h"
 #include "codec/json/json.h"
 #include "config/file_text.h"
+#include "model/builtin_modules.h"
 #include "model/module_source.h"
 #include "runtime/compiler_client.h"
 #include "runtime/source_bundle.h"
@@ -228,11 +229,30 @@ static char *below(const struct sources *s, const char *folder, const char *name
     return path;
 }
 
+static const struct source *take_builtin(struct sources *s, const struct model_module *m)
+{
+    struct source *f = find_path(s, m->name);
+    if (f != NULL)
+        return f;
+    f = mem_alloc(sizeof(*f));
+    *f = (struct source){.path = mem_strdup(m->name),
+                         .name = mem_strdup(m->name),
+                         .text = mem_strdup(""),
+                         .api = s->api,
+                         .is_separate = true,
+                         .compiled = json_incref(m->compiled)};
+    vec_push(&s->files, f);
+    return f;
+}
+
 const struct source *sources_find(struct sources *s, const struct source *from, const char *name,
                                   struct model_problems *problems)
 {
     if (module_source_is_reserved(str_of(name)))
         return NULL;
+    const struct model_module *builtin = from == NULL ? builtin_modules_find(str_of(name)) : NULL;
+    if (builtin != NULL)
+        return take_builtin(s, builtin);
     char *path = name[0] == '.' && from != NULL ? NULL : below(s, s->root, name);
     if (path == NULL && from != NULL) {
         char *folder = project_join(from->path, "..");

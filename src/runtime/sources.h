@@ -56,8 +56,8 @@ const struct source *sources_read(struct sources *s, const char *path,
                                   struct model_problems *problems);
 
 /* Resolves an import in from: a relative path with or without .ts or .js, or a name below the root
- * or in the folder of from. If from is NULL, paths are relative to the root. Returns NULL for a
- * missing file or a built-in module. */
+ * or in the folder of from. If from is NULL, paths are relative to the root, and name may be
+ * "dgate:NAME". Returns NULL for a missing file or a module of the runtime library. */
 const struct source *sources_find(struct sources *s, const struct source *from, const char *name,
                                   struct model_problems *problems);
 

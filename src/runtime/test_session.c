@@ -6,6 +6,7 @@
 
 #include "base/mem.h"
 #include "codec/json/json.h"
+#include "model/options_schema.h"
 #include "proxy/proxy_code.h"
 #include "runtime/diagnostics.h"
 #include "runtime/harness_route.h"
@@ -131,6 +132,7 @@ static bool load_modules(struct test_session *s, const json_t *names, struct sou
 static bool add_options(struct test_session *s, const json_t *args, struct model_problems *problems)
 {
     json_t *all = json_object();
+    json_t *none = json_object();
     size_t i = 0;
     const json_t *entry = NULL;
     json_array_foreach(json_object_get(args, "options"), i, entry)
@@ -139,14 +141,18 @@ static bool add_options(struct test_session *s, const json_t *args, struct model
         const struct source *file = sources_find(s->sources, NULL, name, problems);
         json_t *options = json_object_get(entry, "options");
         struct err e = {0};
-        if (file == NULL || options == NULL)
+        if (file == NULL)
             continue;
-        (void)json_object_set(all, file->name, options);
-        if (!memory_schema_check_options(&s->harness.state.schema,
-                                         json_object_get(entry, "optionsSchema"), file->name,
-                                         options, &e))
+        if (options != NULL)
+            (void)json_object_set(all, file->name, options);
+        const struct memory_schema *schemas = &s->harness.state.schema;
+        if (!memory_schema_check_options(schemas, json_object_get(entry, "optionsSchema"),
+                                         file->name, options, &e) ||
+            !memory_schema_check_options(schemas, options_schema_of(file->compiled), file->name,
+                                         options != NULL ? options : none, &e))
             model_problems_add(problems, "options", "%s", e.msg);
     }
+    json_decref(none);
     if (json_object_size(all) > 0)
         (void)json_object_set(json_object_get(args, "route"), "moduleOptions", all);
     json_decref(all);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "model/options_schema.h"
 
 enum { LINE = 1000, BURST_SECONDS = 5 };
 
@@ -60,6 +61,23 @@ void script_module_init(struct script_module *u, const struct model_module *m,
         .credit = (uint64_t)l.log_rate * BURST_SECONDS * LINE,
         .refilled_ms = now_ms,
     };
+}
+
+void script_module_set_options(struct script_module *u, const struct model_module *m,
+                               const json_t *options)
+{
+    const json_t *schema = options_schema_of(m->compiled);
+    if (schema == NULL) {
+        u->options = options != NULL ? json_dumps(options, JSON_COMPACT) : NULL;
+        u->reads_request = json_is_true(json_object_get(m->compiled, "readsRequestBody"));
+        u->reads_response = json_is_true(json_object_get(m->compiled, "readsResponseBody"));
+        return;
+    }
+    json_t *completed = options_schema_complete(schema, options);
+    u->options = json_dumps(completed, JSON_COMPACT);
+    json_decref(completed);
+    u->reads_request = options_schema_buffers(schema, options, "request");
+    u->reads_response = options_schema_buffers(schema, options, "response");
 }
 
 void script_module_finish(struct script_module *u)

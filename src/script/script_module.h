@@ -13,6 +13,8 @@ struct script_module {
     bool is_shared;           /* its scope is the namespace */
     bool starts_once;         /* its top-level code awaits, and other routes may share the result */
     char *options;            /* on this route, as JSON; NULL: none */
+    bool reads_request;       /* it needs that body buffered, with those options */
+    bool reads_response;
     struct script_limits limits; /* the server's limits with the module's overrides */
     bool has_own_cpu;            /* it sets limits.cpu, and so gets no burst allowance */
     bool bounds_work;            /* as "boundsWork" in compiler/compiler.h */
@@ -25,6 +27,10 @@ struct script_module {
 /* Initializes a module. Clamps its limits to what the server allows, and logs each clamp. */
 void script_module_init(struct script_module *u, const struct model_module *m,
                         const struct script_limits *server, uint64_t now_ms);
+
+/* Sets its options on a route, which may be NULL, and the bodies that it reads. */
+void script_module_set_options(struct script_module *u, const struct model_module *m,
+                               const json_t *options);
 void script_module_finish(struct script_module *u);
 
 static inline struct str script_module_name(const struct script_module *u)

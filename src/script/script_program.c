@@ -11,6 +11,7 @@
 #include "model/backends.h"
 #include "model/module_options.h"
 #include "model/module_source.h"
+#include "model/options_schema.h"
 #include "model/policies_rules.h"
 #include "script/compiler/compiler.h"
 #include "script/jsc/jsvalue.h"
@@ -86,7 +87,7 @@ static bool add_module(struct script_program *p, struct vm_entry *e, const struc
         JSValueMakeNumber(ctx, (double)u->code->version),
         imports_of(ctx, m->compiled),
         jsvalue_text(ctx, json_text_member(m->compiled, "flavour")),
-        JSValueMakeBoolean(ctx, compiled_flag(m, "readsResponseBody")),
+        JSValueMakeBoolean(ctx, u->reads_response),
         JSValueMakeBoolean(ctx, compiled_flag(m, "waits")),
         jsvalue_text(ctx, str_of(m->version_of)),
         JSValueMakeBoolean(ctx, u->is_shared),
@@ -250,12 +251,27 @@ static bool load_modules(struct script_program *p, const struct model_module *co
     return end_entry(p, &e, ok, error);
 }
 
-static enum err_code check_compiled(const struct model_module *const *modules, size_t count,
+/* A module that a policy runs brings its own. */
+static const json_t *options_of(const struct model_route *route, const struct model_module *m)
+{
+    const json_t *options = module_options_of(route, m);
+    return options != NULL ? options : json_object_get(m->compiled, "options");
+}
+
+static enum err_code check_compiled(const struct model_route *route,
+                                    const struct model_module *const *modules, size_t count,
                                     struct err *e)
 {
-    for (size_t i = 0; i < count; i++)
-        if (!json_is_string(json_object_get(modules[i]->compiled, "js")))
-            return err_set(e, ERR_INVALID, "%s: the module has no compiled form", modules[i]->name);
+    for (size_t i = 0; i < count; i++) {
+        const struct model_module *m = modules[i];
+        if (!json_is_string(json_object_get(m->compiled, "js")))
+            return err_set(e, ERR_INVALID, "%s: the module has no compiled form", m->name);
+        /* A later release may give a built-in module an option that is a guard. */
+        const char *unknown =
+            options_schema_find_unknown(options_schema_of(m->compiled), options_of(route, m));
+        if (unknown != NULL)
+            return err_set(e, ERR_INVALID, "%s: the module has no option %s", m->name, unknown);
+    }
     return ERR_OK;
 }
 
@@ -281,7 +297,8 @@ static bool exports(const struct model_module *m, struct str name)
 
 /* The compiler assumes that a module reads both bodies when it cannot tell. Buffering would stall a
  * watched stream, so there the assumption does not count for a module that only sees requests. */
-static bool reads_response(const struct model_module *const *modules, size_t count)
+static bool reads_response(const struct script_program *p,
+                           const struct model_module *const *modules, size_t count)
 {
     bool is_watched = false;
     for (size_t i = 0; i < count; i++)
@@ -290,7 +307,7 @@ static bool reads_response(const struct model_module *const *modules, size_t cou
         const struct model_module *m = modules[i];
         const bool is_for_requests =
             exports(m, STR("requestModifier")) && !exports(m, STR("responseModifier"));
-        if (compiled_flag(m, "readsResponseBody") && !(is_watched && is_for_requests))
+        if (p->modules[i].reads_response && !(is_watched && is_for_requests))
             return true;
     }
     return false;
@@ -330,11 +347,7 @@ static void init_modules(struct script_program *p, const struct model_route *rou
     for (size_t i = 0; i < count; i++) {
         struct script_module *u = &p->modules[p->module_count++];
         script_module_init(u, modules[i], &p->vm->limits, now);
-        const json_t *options = module_options_of(route, modules[i]);
-        if (options == NULL) /* a shipped module brings its own */
-            options = json_object_get(modules[i]->compiled, "options");
-        if (options != NULL)
-            u->options = json_dumps(options, JSON_COMPACT);
+        script_module_set_options(u, modules[i], options_of(route, modules[i]));
         p->may_fetch_route |= mentions(modules[i], STR("fetchRoute"));
         p->may_read_json |= mentions(modules[i], STR("readJson"));
         p->may_retry |= mentions(modules[i], STR("retry"));
@@ -345,14 +358,14 @@ static void init_modules(struct script_program *p, const struct model_route *rou
         if (u->limits.cpu_ms > p->cpu_ms)
             p->cpu_ms = u->limits.cpu_ms;
         p->is_tracked &= is_tracked(modules[i]);
-        p->reads_request |= compiled_flag(modules[i], "readsRequestBody");
+        p->reads_request |= u->reads_request;
         if (p->unread_types == NULL)
             p->unread_types = json_incref(json_object_get(modules[i]->compiled, "readsBodyExcept"));
     }
     init_sharing(p, modules);
     if (count == 1 && json_text_member(modules[0]->compiled, "handler").len > 0)
         p->handler = mem_strdup(json_text_member(modules[0]->compiled, "handler").p);
-    p->reads_response = reads_response(modules, count);
+    p->reads_response = reads_response(p, modules, count);
     const struct script_limits *l = &p->vm->limits;
     const bool is_capped = l->cpu_ceiling_ms > 0 && l->startup_ms > l->cpu_ceiling_ms;
     p->startup_ms = is_capped ? l->cpu_ceiling_ms : l->startup_ms;
@@ -381,7 +394,7 @@ enum err_code script_program_create(struct script_vm *vm, const struct model_rou
                                     const struct model_module *const *modules, size_t count,
                                     struct script_program **ret, struct err *e)
 {
-    const enum err_code rc = check_compiled(modules, count, e);
+    const enum err_code rc = check_compiled(route, modules, count, e);
     if (rc != ERR_OK)
         return rc;
     script_vm_start(vm);

@@ -8,6 +8,7 @@
 #include "engine/engine.h"
 #include "engine/job.h"
 #include "io/timeout.h"
+#include "model/builtin_modules.h"
 #include "model/model.h"
 #include "model/reserved_name.h"
 #include "node/node_metrics.h"
@@ -36,7 +37,7 @@ static uint64_t revision_of(struct store_read *read, struct model_ref ref)
     return exists ? store_value_revision(value) : 0;
 }
 
-/* A shipped module is not in the store. Its series last as long as the namespace. */
+/* A shipped or built-in module is not in the store. Its series last as long as the namespace. */
 static void check(const struct sweep *s, struct store_read *read,
                   const struct node_metrics_series *series)
 {
@@ -44,7 +45,8 @@ static void check(const struct sweep *s, struct store_read *read,
     const struct str name = str_of(series->module);
     uint64_t revision =
         revision_of(read, (struct model_ref){.kind = MODEL_MODULE, .ns = ns, .name = name});
-    if (revision == 0 && str_starts(name, STR(RESERVED_NAME_MODULE_PREFIX)))
+    if (revision == 0 &&
+        (str_starts(name, STR(RESERVED_NAME_MODULE_PREFIX)) || builtin_modules_has_prefix(name)))
         revision = revision_of(read, (struct model_ref){.kind = MODEL_NAMESPACE, .name = ns});
     node_metrics_expire(s->table, series->id, revision, now_wall_ms());
 }

@@ -38,6 +38,7 @@ export class Clients {
         const request = this.#plan(r, slot);
         for (const name of stored.features) FEATURES[name].request?.(request, r, world);
         this.#addBody(r, request);
+        for (const name of stored.features) FEATURES[name].sign?.(request, r, world);
         const exchange = { request, route: stored.resource, ...await this.#send(r, request) };
         count(exchange.outcome === 'whole' ? `status ${exchange.response.status}` : exchange.outcome);
         checkExchange(exchange);

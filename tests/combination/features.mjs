@@ -8,11 +8,13 @@
 //   fits(slot, target)          whether it can go there; default: everywhere
 //   excludes                    the features that the manual says it cannot be combined with
 //   request(request, r, world)  adapts the requests to a route that has it
+//   sign(request, r, world)     the same, once the request has its body
 //   acted(exchange, world)      whether a successful exchange shows its effect; default: any does
 //   check(exchange, world)      an invariant of its own
 //
 // A target says whether the route forwards to a service. A guard has credential(caller, world,
 // request), which returns the headers or the certificate of a caller, and invalid(r, world).
+import { createHmac } from 'node:crypto';
 import { cli } from '../e2e/lib/cli.mjs';
 import { fault } from './ledger.mjs';
 import { FILTERS, HANDLERS } from './modules.mjs';
@@ -162,6 +164,17 @@ export const ROUTE_OPTIONS = {
         acted: hasHeader('last-modified'),
     },
     validate: { add: policy('validate', { query: { type: 'object' }, body: { type: 'object' }, bodyOptional: true, otherTypes: ['text/*'] }) },
+    'dgate:webhook': {
+        rare: true,
+        fits: (slot, target) => target.forwards && slot.target === undefined,
+        add: (route) => route.modules.unshift({ name: 'dgate:webhook', options: { format: 'github', secret: 'upstream-key' } }),
+        sign(request, r, world) {
+            if (world.calm || r.odds(0.9)) request.headers['x-hub-signature-256'] = `sha256=${createHmac('sha256', UPSTREAM_KEY).update(request.body ?? '').digest('hex')}`;
+        },
+        check({ request, response }) {
+            if (!request.headers['x-hub-signature-256'] && response.headers['x-id'] === request.id) fault('an unsigned webhook is forwarded', request);
+        },
+    },
     rateWindows: { add: fields((r) => ({ rateWindows: ['200/1s'], limitBy: r.pick(['client', 'route']), rateHeaders: 'standard' })), acted: hasHeader('ratelimit') },
     sharedLimits: { add: fields({ sharedLimits: ['all'] }) },
     maxConcurrent: { rare: true, add: fields({ maxConcurrent: 4 }) },

@@ -32,6 +32,12 @@ export function describe(program) {
     return all;
 }
 
+// The options schemas of the built-in modules, by name without "dgate:".
+export function builtinModules() {
+    const all = JSON.parse(execFileSync(join(BIN, 'dgate-cli'), ['builtin', 'list', '-o', 'json'], { encoding: 'utf8' }));
+    return new Map(Object.entries(all).map(([name, schema]) => [name.replace('dgate:', ''), schema]));
+}
+
 // [{name, help, type, labels: {name: [values]}}] of the Prometheus text format.
 function parseMetrics(text) {
     const families = [];

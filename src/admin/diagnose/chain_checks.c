@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "change/validate/change_chain.h"
 #include "codec/json/json.h"
+#include "model/builtin_modules.h"
 #include "node/node_export_faults.h"
 #include "store/store.h"
 
@@ -33,6 +34,9 @@ static void on_module(void *user, const struct model_ref *ref, struct str value)
 static void read_module(const struct job *j, const char *name, struct change_module *ret)
 {
     const json_t *compiled = json_object_get(j->compiled, name);
+    const struct model_module *builtin = builtin_modules_find(str_of(name));
+    if (compiled == NULL && builtin != NULL)
+        compiled = builtin->compiled;
     const struct node_export_faults_subject subject = {str_of(j->route->route.ns),
                                                        str_of(j->route->route.name), str_of(name),
                                                        json_text_member(compiled, "js")};

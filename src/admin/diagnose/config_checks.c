@@ -15,7 +15,10 @@
 #include "base/mem.h"
 #include "codec/json/json.h"
 #include "model/backends.h"
+#include "model/builtin_modules.h"
 #include "model/model_listener.h"
+#include "model/module_uses.h"
+#include "model/options_schema.h"
 #include "model/policies.h"
 #include "route/path_pattern.h"
 
@@ -30,6 +33,7 @@ struct job {
     unsigned ambiguity_options;
     /* Of the current namespace: */
     json_t *used_services; /* as keys */
+    json_t *schemas;       /* of the modules whose options have references, by name */
     json_t *guarded;       /* the index of a guarded route, by what it guards: see key_of() */
     VEC_OF(struct model_resource *);
 };
@@ -44,10 +48,35 @@ static void note_service(void *user, enum model_kind kind, const char *name, con
         (void)json_object_set_new(j->used_services, name, json_true());
 }
 
+/* Takes ownership of uses. */
+static void note_option_services(struct job *j, struct module_uses uses)
+{
+    for (size_t i = 0; i < uses.n; i++) {
+        const struct module_use *u = &uses.v[i];
+        const json_t *schema = json_object_get(j->schemas, u->module);
+        options_schema_each_reference(schema != NULL ? schema : builtin_modules_schema(u->module),
+                                      u->options, note_service, j);
+    }
+    vec_finish(&uses);
+}
+
+static void note_schema(void *user, const struct model_ref *ref, struct str value)
+{
+    const struct job *j = user;
+    struct model_resource *r = str_contains(value, STR("\"x-reference\":"))
+                                   ? admin_lookup_decode(MODEL_MODULE, value)
+                                   : NULL;
+    if (r != NULL)
+        (void)json_object_setn(j->schemas, ref->name.p, ref->name.len,
+                               options_schema_of(r->module.compiled));
+    model_destroy(r);
+}
+
 static void note_services(struct job *j, const struct model_route *r)
 {
     backends_each_service(r, note_service, j);
     policies_each_reference(r->policies, note_service, j);
+    note_option_services(j, module_uses_of_route(r));
     for (size_t i = 0; i < backends_count(r); i++)
         policies_each_reference(backends_at(r, i).policies, note_service, j);
 }
@@ -213,6 +242,9 @@ static void on_namespace(void *user, const struct model_ref *ref, struct str val
         return;
     j->used_services = json_object();
     j->guarded = json_object();
+    j->schemas = json_object();
+    node_gather_each_in(j->read, MODEL_MODULE, ref->name, note_schema, j);
+    note_option_services(j, module_uses_of(ns));
     policies_each_reference(ns->namespace.policies, note_service, j);
     node_gather_each_in(j->read, MODEL_ROUTE, ref->name, on_route, j);
     node_gather_each_in(j->read, MODEL_SERVICE, ref->name, on_service, j);
@@ -227,6 +259,7 @@ static void on_namespace(void *user, const struct model_ref *ref, struct str val
     for (size_t i = 0; i < j->n; i++)
         model_destroy(j->v[i]);
     vec_finish(j);
+    json_decref(j->schemas);
     json_decref(j->used_services);
     json_decref(j->guarded);
     model_destroy(ns);

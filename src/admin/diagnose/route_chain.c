@@ -8,6 +8,7 @@
 #include "base/now.h"
 #include "codec/json/json.h"
 #include "model/backends.h"
+#include "model/builtin_modules.h"
 #include "model/policies.h"
 #include "model/roles.h"
 #include "model/service_sharing.h"
@@ -158,10 +159,11 @@ static void add_modules(const struct chain *c, json_t *steps)
         const struct model_ref ref = {
             .kind = MODEL_MODULE, .ns = str_of(c->route->ns), .name = str_of(name)};
         struct str value = {0};
-        (void)json_array_append_new(
-            steps, json_pack("{s:s, s:s, s:o*, s:o*}", "type", "module", "name", name, "missing",
-                             flag(!admin_lookup_find(c->read, &ref, &value)), "disabled",
-                             flag(are_disabled)));
+        const bool exists =
+            admin_lookup_find(c->read, &ref, &value) || builtin_modules_find(ref.name) != NULL;
+        (void)json_array_append_new(steps, json_pack("{s:s, s:s, s:o*, s:o*}", "type", "module",
+                                                     "name", name, "missing", flag(!exists),
+                                                     "disabled", flag(are_disabled)));
     }
 }
 

@@ -8,6 +8,7 @@
 #include "codec/json/json_scan.h"
 #include "journal/journal.h"
 #include "journal/journal_json.h"
+#include "model/builtin_modules.h"
 #include "store/store.h"
 
 enum { VALUES_MEMORY_MAX = 64 * 1024 * 1024 };
@@ -70,7 +71,8 @@ static json_t *find_unknown(const struct admin_request *rq, const struct journal
     for (size_t i = 0; i < f->modules.n; i++) {
         struct search s = {.rq = rq, .ns = str_of(f->ns), .name = str_of(f->modules.v[i])};
         store_each(read, STORE_RESOURCES, STR("module\0"), STR(""), on_module, &s);
-        if (!s.found && !admin_node_logs_has_logged(rq->admin->options.journal, f, i) &&
+        if (!s.found && builtin_modules_find(s.name) == NULL &&
+            !admin_node_logs_has_logged(rq->admin->options.journal, f, i) &&
             !has_logged_elsewhere(others, f->modules.v[i]))
             (void)json_array_append_new(unknown, json_text_string(s.name));
     }

@@ -14,9 +14,11 @@
 #include "change/validate/change_match.h"
 #include "change/validate/change_policies.h"
 #include "change/validate/change_versions.h"
+#include "change/validate/option_references.h"
 #include "change/validate/route_conflicts.h"
 #include "codec/json/json.h"
 #include "model/backends.h"
+#include "model/builtin_modules.h"
 #include "model/policies.h"
 #include "route/host_pattern.h"
 #include "route/path_pattern.h"
@@ -140,11 +142,13 @@ static void chain_load(struct check *c, struct chain *l, size_t i, const char *n
     struct str value = {0};
     struct model_ref ref = ref_to(MODEL_MODULE, str_of(l->route->ns), name);
     struct buf key;
-    if (!change_view_get(c->view, &ref, &l->parts[i], &value))
-        return;
-    if (l->parts[i] != NULL) {
-        validation_cache_read_module(l->parts[i]->resource->module.compiled, &l->read[i]);
-        l->facts[i] = &l->read[i];
+    if (!change_view_get(c->view, &ref, &l->parts[i], &value) || l->parts[i] != NULL) {
+        const struct model_module *m =
+            l->parts[i] != NULL ? &l->parts[i]->resource->module : builtin_modules_find(ref.name);
+        if (m != NULL) {
+            validation_cache_read_module(m->compiled, &l->read[i]);
+            l->facts[i] = &l->read[i];
+        }
         return;
     }
     buf_init(&key, STORE_KEY_MAX);
@@ -274,6 +278,24 @@ static void report_in_route(void *user, size_t index, size_t other, enum change_
     change_check_problem(list_for(r->check, level, is_new), r->route->path, field, "%s", text);
 }
 
+static void report_missing_module(struct check *c, const struct change_part *e, const char *field,
+                                  const char *name)
+{
+    char *known = builtin_modules_has_prefix(str_of(name)) ? builtin_modules_names() : NULL;
+    CHANGE_CHECK_PROBLEM_AS(
+        c->problems, MODEL_PROBLEM_REFERENCE_NOT_FOUND, e->path, field, "module not found: %s%s%s",
+        name, known != NULL ? "; the built-in modules are " : "", known != NULL ? known : "");
+    free(known);
+}
+
+/* Takes ownership of uses. */
+static void check_option_references(struct check *c, struct module_uses uses)
+{
+    for (size_t i = 0; i < uses.n; i++)
+        option_references_check(c->view, c->facts, &uses.v[i], c->problems);
+    vec_finish(&uses);
+}
+
 static void check_route_modules(struct check *c, const struct change_part *e)
 {
     struct chain l;
@@ -283,8 +305,7 @@ static void check_route_modules(struct check *c, const struct change_part *e)
         char field[32];
         (void)snprintf(field, sizeof(field), "modules[%zu]", i);
         if (l.facts[i] == NULL)
-            CHANGE_CHECK_PROBLEM_AS(c->problems, MODEL_PROBLEM_REFERENCE_NOT_FOUND, e->path, field,
-                                    "module not found: %s", l.route->modules.v[i]);
+            report_missing_module(c, e, field, l.route->modules.v[i]);
     }
     change_chain_check(l.route, l.facts, report_in_route, &to);
     check_canaries(c, &l, e);
@@ -328,11 +349,23 @@ static void check_roles(struct check *c, const struct change_part *e, const json
     json_decref(roles);
 }
 
+/* Earlier releases allowed the prefix. */
+static void check_module_name(struct check *c, const struct change_part *e)
+{
+    const bool is_new = e->before == NULL && !e->resource->was_stored;
+    if (builtin_modules_has_prefix(e->ref.name)) {
+        change_check_problem(list_for(c, CHANGE_CHAIN_ERROR_IF_NEW, is_new), e->path, "name",
+                             "the prefix " BUILTIN_MODULES_PREFIX
+                             " is for built-in modules: choose another name");
+    }
+}
+
 static void check_put(struct check *c, const struct change_part *e)
 {
     check_namespace(c, e);
     if (policies_of(e->resource) != NULL)
         change_policies_check(c->view, e, c->problems);
+    check_option_references(c, module_uses_of(e->resource));
     if (e->ref.kind == MODEL_USER)
         check_roles(c, e, e->resource->user.roles);
     if (e->ref.kind == MODEL_TOKEN)
@@ -341,8 +374,10 @@ static void check_put(struct check *c, const struct change_part *e)
         check_route(c, e);
     if (e->ref.kind == MODEL_DOMAIN)
         check_domain(c, e);
-    if (e->ref.kind == MODEL_MODULE)
+    if (e->ref.kind == MODEL_MODULE) {
+        check_module_name(c, e);
         change_versions_check(c->view, e, c->problems);
+    }
     struct model_ref collection = {
         .kind = MODEL_COLLECTION, .ns = e->ref.ns, .name = e->ref.collection};
     if (e->ref.kind == MODEL_DOCUMENT && !change_view_exists(c->view, &collection)) {
@@ -481,6 +516,14 @@ static void record_use(void *user, enum model_kind kind, const char *name, const
     }
 }
 
+/* Takes ownership of uses. */
+static void record_option_uses(struct use *u, struct module_uses uses)
+{
+    for (size_t i = 0; i < uses.n; i++)
+        option_references_each(u->check->view, u->check->facts, &uses.v[i], record_use, u);
+    vec_finish(&uses);
+}
+
 /* Records the route's references to resources that the request deletes. */
 static void record_uses(struct check *c, const struct model_route *r)
 {
@@ -489,15 +532,22 @@ static void record_uses(struct check *c, const struct model_route *r)
     backends_each_service(r, record_use, &u);
     for (size_t i = 0; i < r->modules.n; i++)
         record_use(&u, MODEL_MODULE, r->modules.v[i], "");
+    record_option_uses(&u, module_uses_of_route(r));
     policies_each_reference(r->policies, record_use, &u);
 }
 
-static void record_namespace_uses(struct check *c, struct str ns)
+static void check_namespace_uses(struct check *c, struct str ns)
 {
     struct use u = {c, ns, {.kind = MODEL_NAMESPACE, .name = ns}};
-    json_t *policies = change_policies_of(c->view, ns);
-    policies_each_reference(policies, record_use, &u);
-    json_decref(policies);
+    struct model_resource *stored = NULL;
+    const struct model_resource *r = change_view_find(c->view, &u.user, &stored);
+    if (r != NULL) {
+        policies_each_reference(r->namespace.policies, record_use, &u);
+        record_option_uses(&u, module_uses_of(r));
+    }
+    if (stored != NULL && c->puts_modules)
+        check_option_references(c, module_uses_of(stored));
+    model_destroy(stored);
 }
 
 /* A canary version references the module that it is a version of. */
@@ -563,8 +613,10 @@ static bool on_route(void *user, const struct change_view_item *item)
         return true;
     if (c->deletes)
         record_uses(c, r->route);
-    if (c->puts_modules)
+    if (c->puts_modules) {
         check_new_modules(c, r->route);
+        check_option_references(c, module_uses_of_route(r->route));
+    }
     if (c->conflicts.paths.count > 0)
         route_conflicts_compare(&c->conflicts, r);
     return true;
@@ -581,10 +633,13 @@ static bool concerns_users(const struct change_part *e)
 static void check_routes_of(struct check *c, struct str ns)
 {
     c->conflicts = (struct route_conflicts){.problems = c->problems, .terms = &c->terms};
+    bool deletes_referable = false;
     for (size_t i = 0; i < c->n; i++) {
         const struct change_part *e = &c->parts[i];
         if (e->is_duplicate || !str_eq(e->ref.ns, ns))
             continue;
+        deletes_referable |= change_part_is(e, CHANGE_DELETE, MODEL_SECRET) ||
+                             change_part_is(e, CHANGE_DELETE, MODEL_SERVICE);
         if (concerns_users(e))
             route_index_add_users(&c->terms, ns, e->ref.kind, e->ref.name);
         if (change_part_is(e, CHANGE_PUT, MODEL_MODULE) &&
@@ -595,10 +650,12 @@ static void check_routes_of(struct check *c, struct str ns)
         if (change_part_is(e, CHANGE_PUT, MODEL_ROUTE))
             route_conflicts_add(&c->conflicts, e);
     }
+    if (deletes_referable)
+        option_references_add_users(c->view, ns, &c->terms);
     change_view_each_route(c->view, ns, &c->terms, on_route, c);
     vec_finish(&c->terms);
-    if (c->deletes)
-        record_namespace_uses(c, ns);
+    if (c->deletes || c->puts_modules)
+        check_namespace_uses(c, ns);
     if (c->deletes_modules)
         change_versions_each(c->view, ns, record_version_use, c);
     route_conflicts_finish(&c->conflicts);

@@ -16,22 +16,6 @@ struct reference_check {
     struct model_problems *problems;
 };
 
-/* Returns the resource after the change, or NULL. The caller destroys *stored. */
-static const struct model_resource *find(struct change_view *v, const struct model_ref *ref,
-                                         struct model_resource **stored)
-{
-    const struct change_part *part = NULL;
-    struct str value = {0};
-    struct err e;
-    *stored = NULL;
-    if (!change_view_get(v, ref, &part, &value))
-        return NULL;
-    if (part != NULL)
-        return part->resource;
-    *stored = value.len > 0 ? model_decode_stored(ref->kind, store_value_json(value), &e) : NULL;
-    return *stored;
-}
-
 static void check_reference(void *user, enum model_kind kind, const char *name, const char *path)
 {
     if (change_backends_is_qualified(kind, name))
@@ -45,7 +29,7 @@ static void check_reference(void *user, enum model_kind kind, const char *name, 
     const struct policies_field *row = policies_field_at(path);
     struct err why;
     char field[PATH_SIZE];
-    const struct model_resource *r = find(l->view, &ref, &stored);
+    const struct model_resource *r = change_view_find(l->view, &ref, &stored);
     (void)snprintf(field, sizeof(field), "policies.%s", path);
     if (r == NULL) {
         CHANGE_CHECK_PROBLEM_AS(l->problems, MODEL_PROBLEM_REFERENCE_NOT_FOUND, e->path, field,
@@ -105,7 +89,7 @@ static void check_new_target(void *user, enum model_kind kind, const char *name,
     struct model_resource *stored = NULL;
     struct err why;
     char field[PATH_SIZE];
-    const struct model_resource *r = find(c->request->view, &ref, &stored);
+    const struct model_resource *r = change_view_find(c->request->view, &ref, &stored);
     (void)snprintf(field, sizeof(field), "policies.%s", path);
     if (r != NULL && row->check_target(r, &why) != ERR_OK) {
         change_check_problem(is_new_reference(c, path) ? &result->problems : &result->warnings,
@@ -127,7 +111,7 @@ json_t *change_policies_of(struct change_view *v, struct str ns)
 {
     const struct model_ref ref = {.kind = MODEL_NAMESPACE, .name = ns};
     struct model_resource *stored = NULL;
-    const struct model_resource *r = find(v, &ref, &stored);
+    const struct model_resource *r = change_view_find(v, &ref, &stored);
     json_t *policies = r != NULL ? json_incref(r->namespace.policies) : NULL;
     model_destroy(stored);
     return policies;

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "change/validate/change_set.h"
+#include "model/builtin_modules.h"
 #include "model/policies.h"
 
 /* A guard's identity, to avoid duplicates. */
@@ -186,6 +187,21 @@ bool change_view_exists(struct change_view *v, const struct model_ref *ref)
     if (ref->kind == MODEL_NAMESPACE && v->default_namespace && str_eq(ref->name, STR("default")))
         return true;
     return change_view_get(v, ref, &part, &value);
+}
+
+const struct model_resource *change_view_find(struct change_view *v, const struct model_ref *ref,
+                                              struct model_resource **stored)
+{
+    const struct change_part *part = NULL;
+    struct str value = {0};
+    struct err e;
+    *stored = NULL;
+    if (!change_view_get(v, ref, &part, &value))
+        return ref->kind == MODEL_MODULE ? builtin_modules_resource(ref->name) : NULL;
+    if (part != NULL)
+        return part->resource;
+    *stored = value.len > 0 ? model_decode_stored(ref->kind, store_value_json(value), &e) : NULL;
+    return *stored;
 }
 
 struct walk {

@@ -31,6 +31,11 @@ bool change_view_exists(struct change_view *v, const struct model_ref *ref);
 bool change_view_get(struct change_view *v, const struct model_ref *ref,
                      const struct change_part **part, struct str *value);
 
+/* Returns the resource after the change, which may be a built-in module, or NULL. The caller
+ * destroys *stored. */
+const struct model_resource *change_view_find(struct change_view *v, const struct model_ref *ref,
+                                              struct model_resource **stored);
+
 /* Returns the request's part for ref, or NULL. */
 const struct change_part *change_view_entry(const struct change_view *v,
                                             const struct model_ref *ref);

@@ -8,18 +8,18 @@
 
 #include "base/mem.h"
 #include "change/validate/change_check.h"
-#include "change/validate/change_policies.h"
 #include "codec/json/json.h"
-#include "model/policies_module.h"
+#include "model/builtin_modules.h"
+#include "model/module_uses.h"
+#include "model/options_schema.h"
 
-enum { BATCH_BYTES = 1024 * 1024, BATCH_USES = 1000, FIELD_SIZE = 48 };
+enum { BATCH_BYTES = 1024 * 1024, BATCH_USES = 1000, FIELD_SIZE = MODULE_USES_FIELD_SIZE + 16 };
 
-/* An entry of a route's modules, or a module that a policy selects. */
+/* A copy of what messages need of a struct module_use. */
 struct use {
-    const struct change_part *part; /* NULL: the request does not change the route */
-    char *route;                    /* "": the namespace's policy */
-    size_t index;
-    char *section; /* of the policy; NULL: the entry at index */
+    const struct change_part *part; /* NULL: the request does not change the owner */
+    char *owner;
+    char field[MODULE_USES_FIELD_SIZE];
 };
 
 struct batch {
@@ -44,7 +44,8 @@ struct options_check {
     size_t first;
     size_t end;
     bool has_changed_module;
-    size_t at; /* index of the running batch */
+    bool lists_builtins; /* a part of the request does */
+    size_t at;           /* index of the running batch */
     const struct change_host *host;
     struct model_problems *problems;
     void (*done)(void *user, const struct err *error);
@@ -75,10 +76,8 @@ static struct batch *add_batch(struct options_check *c, const struct change_part
 
 static void destroy_batch(struct batch *b)
 {
-    for (size_t i = 0; i < b->uses.n; i++) {
-        free(b->uses.v[i].route);
-        free(b->uses.v[i].section);
-    }
+    for (size_t i = 0; i < b->uses.n; i++)
+        free(b->uses.v[i].owner);
     vec_finish(&b->uses);
     json_decref(b->schema);
     json_decref(b->options);
@@ -95,6 +94,17 @@ static struct model_resource *decode_with(enum model_kind kind, struct str value
     return str_contains(value, key) ? model_decode_stored(kind, store_value_json(value), &e) : NULL;
 }
 
+/* schema may be NULL. */
+static void add_schema(struct options_check *c, const struct change_part *part,
+                       struct model_module m, json_t *schema)
+{
+    if (schema == NULL)
+        return;
+    m.options_schema = schema;
+    (void)add_batch(c, part, &m);
+    c->has_changed_module = c->has_changed_module || part != NULL;
+}
+
 static bool on_module(void *user, const struct change_view_item *item)
 {
     struct options_check *c = user;
@@ -102,12 +112,25 @@ static bool on_module(void *user, const struct change_view_item *item)
         item->part == NULL ? decode_with(MODEL_MODULE, item->value, STR("\"optionsSchema\":"))
                            : NULL;
     const struct model_resource *r = item->part != NULL ? item->part->resource : stored;
-    if (r != NULL && r->module.options_schema != NULL) {
-        const struct batch *b = add_batch(c, if_changed(item->part), &r->module);
-        c->has_changed_module = c->has_changed_module || b->part != NULL;
+    if (r != NULL) {
+        add_schema(c, if_changed(item->part), r->module, r->module.options_schema);
+        add_schema(c, if_changed(item->part), r->module, options_schema_of(r->module.compiled));
     }
     model_destroy(stored);
     return true;
+}
+
+static void add_builtins(struct options_check *c, struct change_view *v, struct str ns)
+{
+    char *ns_name = mem_dup(ns.p, ns.len);
+    for (const struct builtin_modules_file *f = builtin_modules_files; f->name != NULL; f++) {
+        const struct model_ref ref = {.kind = MODEL_MODULE, .ns = ns, .name = str_of(f->name)};
+        struct model_module m = *builtin_modules_find(ref.name);
+        m.ns = ns_name;
+        if (!change_view_exists(v, &ref))
+            add_schema(c, NULL, m, options_schema_of(m.compiled));
+    }
+    free(ns_name);
 }
 
 static void add_use(struct options_check *c, struct batch *first, struct use use, json_t *options)
@@ -126,62 +149,50 @@ static void add_use(struct options_check *c, struct batch *first, struct use use
     b->bytes += bytes;
 }
 
-struct selection {
-    struct options_check *check;
-    const struct change_part *part;
-    const char *route;
-};
-
-static void add_selected(void *user, const char *section, const char *name, json_t *options)
-{
-    const struct selection *s = user;
-    struct options_check *c = s->check;
-    for (size_t k = c->first; k < c->end; k++) {
-        struct batch *b = c->batches.v[k];
-        if ((s->part != NULL || b->part != NULL) && strcmp(name, b->module) == 0)
-            add_use(c, b, (struct use){s->part, mem_strdup(s->route), 0, mem_strdup(section)},
-                    options);
-    }
-}
-
-static void add_namespace_policies(struct options_check *c, struct change_view *v, struct str ns)
-{
-    const struct model_ref ref = {.kind = MODEL_NAMESPACE, .name = ns};
-    struct selection s = {c, if_changed(change_view_entry(v, &ref)), ""};
-    json_t *policies = s.part != NULL || c->has_changed_module ? change_policies_of(v, ns) : NULL;
-    policies_module_each(policies, add_selected, &s);
-    json_decref(policies);
-}
-
 /* A canary runs with the options of its stable module, so its schema applies to them too. */
-static void add_route(struct options_check *c, const struct change_part *part,
-                      const struct model_route *r)
+static void add_uses(struct options_check *c, const struct change_part *part,
+                     const struct model_resource *r)
 {
-    policies_module_each(r->policies, add_selected, &(struct selection){c, part, r->name});
-    for (size_t i = 0; i < r->modules.n; i++) {
-        const char *name = r->modules.v[i];
+    struct module_uses uses = module_uses_of(r);
+    for (size_t i = 0; i < uses.n; i++) {
+        const struct module_use *u = &uses.v[i];
         for (size_t k = c->first; k < c->end; k++) {
             struct batch *b = c->batches.v[k];
-            if ((part != NULL || b->part != NULL) &&
-                (strcmp(name, b->module) == 0 || strcmp(name, b->version_of) == 0)) {
-                add_use(c, b, (struct use){part, mem_strdup(r->name), i, NULL},
-                        json_object_get(r->module_options, name));
-            }
+            if ((part == NULL && b->part == NULL) ||
+                (strcmp(u->module, b->module) != 0 && strcmp(u->module, b->version_of) != 0))
+                continue;
+            char owner[MODEL_LABEL_SIZE];
+            model_ref_label(&u->owner, owner);
+            struct use use = {.part = part, .owner = mem_strdup(owner)};
+            memcpy(use.field, u->field, sizeof(use.field));
+            add_use(c, b, use, u->options);
         }
     }
+    vec_finish(&uses);
+}
+
+static void add_namespace(struct options_check *c, struct change_view *v, struct str ns)
+{
+    const struct model_ref ref = {.kind = MODEL_NAMESPACE, .name = ns};
+    const struct change_part *part = if_changed(change_view_entry(v, &ref));
+    struct model_resource *stored = NULL;
+    const struct model_resource *r =
+        part != NULL || c->has_changed_module ? change_view_find(v, &ref, &stored) : NULL;
+    if (r != NULL)
+        add_uses(c, part, r);
+    model_destroy(stored);
 }
 
 static bool on_route(void *user, const struct change_view_item *item)
 {
     struct options_check *c = user;
     if (item->part != NULL) {
-        add_route(c, if_changed(item->part), &item->part->resource->route);
+        add_uses(c, if_changed(item->part), item->part->resource);
     } else if (c->has_changed_module) {
-        struct err e;
         struct model_resource *r =
-            model_decode_stored(MODEL_ROUTE, store_value_json(item->value), &e);
+            model_decode_stored(MODEL_ROUTE, store_value_json(item->value), NULL);
         if (r != NULL)
-            add_route(c, NULL, &r->route);
+            add_uses(c, NULL, r);
         model_destroy(r);
     }
     return true;
@@ -192,6 +203,8 @@ static void collect_namespace(struct options_check *c, struct change_view *v, st
     c->first = c->batches.n;
     c->has_changed_module = false;
     change_view_each(v, &(struct model_ref){.kind = MODEL_MODULE, .ns = ns}, on_module, c);
+    if (c->lists_builtins)
+        add_builtins(c, v, ns);
     c->end = c->batches.n;
     struct route_index_terms users = {0};
     for (size_t i = c->first; i < c->end; i++) {
@@ -203,25 +216,27 @@ static void collect_namespace(struct options_check *c, struct change_view *v, st
     }
     if (c->end > c->first) {
         change_view_each_route(v, ns, &users, on_route, c);
-        add_namespace_policies(c, v, ns);
+        add_namespace(c, v, ns);
     }
     vec_finish(&users);
 }
 
-static bool selects_module(const struct change_part *e)
-{
-    json_t **policies = e->command == CHANGE_PUT && !e->same ? policies_of(e->resource) : NULL;
-    return policies != NULL && policies_module_any(*policies);
-}
-
 static bool needs_check(const struct change_part *e)
 {
-    if (selects_module(e))
-        return true;
-    if (change_part_is(e, CHANGE_PUT, MODEL_ROUTE))
-        return !e->same && e->resource->route.modules.n > 0;
-    return change_part_is(e, CHANGE_PUT, MODEL_MODULE) && !e->same &&
-           e->resource->module.options_schema != NULL;
+    if (e->command != CHANGE_PUT || e->same)
+        return false;
+    struct module_uses uses = module_uses_of(e->resource);
+    const bool uses_modules = uses.n > 0;
+    vec_finish(&uses);
+    if (e->ref.kind != MODEL_MODULE)
+        return uses_modules;
+    return e->resource->module.options_schema != NULL ||
+           options_schema_of(e->resource->module.compiled) != NULL;
+}
+
+static bool lists_builtins(const struct change_part *e)
+{
+    return e->command == CHANGE_PUT && builtin_modules_format(e->resource) > 0;
 }
 
 struct options_check *options_check_collect(struct change_view *v, const struct change_part *parts,
@@ -229,6 +244,8 @@ struct options_check *options_check_collect(struct change_view *v, const struct 
 {
     struct options_check *c = mem_alloc(sizeof(*c));
     json_t *seen = json_object();
+    for (size_t i = 0; i < n && !c->lists_builtins; i++)
+        c->lists_builtins = lists_builtins(&parts[i]);
     for (size_t i = 0; i < n; i++) {
         const struct str ns =
             parts[i].ref.kind == MODEL_NAMESPACE ? parts[i].ref.name : parts[i].ref.ns;
@@ -263,7 +280,7 @@ void options_check_destroy(struct options_check *c)
     free(c);
 }
 
-/* Blames the route if the request changes it, and otherwise the module. */
+/* Blames the owner if the request changes it, and otherwise the module. */
 static void add_problem(const struct options_check *c, const struct batch *b, const json_t *problem)
 {
     struct str text = json_text_str(json_object_get(problem, "text"));
@@ -277,20 +294,16 @@ static void add_problem(const struct options_check *c, const struct batch *b, co
     }
     const struct use *use = &b->uses.v[is_of_options ? i : 0];
     const struct change_part *blamed = use->part != NULL ? use->part : b->part;
-    assert(blamed != NULL); /* add_route() skips a use of which neither side changes */
+    assert(blamed != NULL); /* add_uses() skips a use of which neither side changes */
     const bool has_root = is_of_options && str_starts(text, STR("data"));
-    const bool is_route = use->route[0] != '\0';
     char field[FIELD_SIZE] = "optionsSchema";
     if (has_root)
         text = str_skip(text, STR("data").len);
-    if (use->part != NULL && use->section != NULL)
-        (void)snprintf(field, sizeof(field), "policies.%s.options", use->section);
-    else if (use->part != NULL)
-        (void)snprintf(field, sizeof(field), "modules[%zu].options", use->index);
+    if (use->part != NULL)
+        (void)snprintf(field, sizeof(field), "%s.options", use->field);
     CHANGE_CHECK_PROBLEM_AS(c->problems, MODEL_PROBLEM_SCHEMA_VIOLATION, blamed->path, field,
-                            "%s %s%s%s, module %s: %s%.*s", is_route ? "route" : "namespace", b->ns,
-                            is_route ? "/" : "", use->route, b->module, has_root ? "options" : "",
-                            STR_ARG(text));
+                            "%s, module %s: %s%.*s", use->owner, b->module,
+                            has_root ? "options" : "", STR_ARG(text));
 }
 
 static void next(struct options_check *c);

@@ -1,4 +1,4 @@
-/* Options check: validates the options that routes give their modules against each module's
+/* Options check: validates the options that routes and namespaces give modules against each module's
  * optionsSchema, when either side changes. Internal to change/. */
 #ifndef CHANGE_VALIDATE_OPTIONS_CHECK_H
 #define CHANGE_VALIDATE_OPTIONS_CHECK_H

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "codec/json/json.h"
 #include "model/model.h"
+#include "model/options_schema.h"
 #include "route/path_pattern.h"
 #include "store/store.h"
 
@@ -46,6 +47,7 @@ void validation_cache_finish_module(struct change_module *m)
     free(m->meant);
     free(m->unusable);
     free(m->doubtful);
+    json_decref(m->options_schema);
 }
 
 static void drop(struct validation_cache *f, struct fact *fact)
@@ -167,6 +169,7 @@ void validation_cache_read_module(const json_t *compiled, struct change_module *
     *ret = (struct change_module){
         .chooses_upstream =
             exports(compiled, "fetchUpstream") || exports(compiled, "fetchUpstreamUrl"),
+        .options_schema = json_incref(options_schema_of(compiled)),
         .exports_all = exports(compiled, "*"),
         .knows_exports = json_is_array(json_object_get(compiled, "exportedNames")),
     };

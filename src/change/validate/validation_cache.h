@@ -65,6 +65,7 @@ struct change_module {
     char *doubtful; /* the same, if its author may have meant it so */
     struct model_strings guards;  /* the exports that may hold a guard */
     struct model_strings exports; /* all of them, if knows_exports */
+    json_t *options_schema;       /* the one that it exports; NULL: none */
     bool knows_exports;
     bool chooses_upstream; /* exports fetchUpstream or fetchUpstreamUrl */
     bool exports_all;      /* has an "export * from" */

@@ -86,6 +86,9 @@ static json_t *module_spec(void)
     json_t *spec = part_schema(&crd_spec_module);
     json_t *properties = json_object_get(spec, "properties");
     kube_json_set(properties, "source", typed("string", "source code; or use configMapRef"));
+    kube_json_set(
+        properties, "builtin",
+        typed("string", "built-in module, such as dgate:webhook, in place of source code"));
     kube_json_set(properties, "configMapRef",
                   object_of("ConfigMap entry with the source code",
                             json_pack("{s:o, s:o}", "name",
@@ -125,7 +128,7 @@ static void describe_reference(json_t *field, enum model_kind kind)
     if (kind == MODEL_SECRET)
         doc = "entry of a Secret in the same namespace, as NAME/KEY";
     if (kind == MODEL_MODULE)
-        doc = "not available: a Policy cannot name a stored module";
+        doc = "built-in module, as dgate:NAME";
     if (kind == MODEL_COLLECTION)
         doc = "Secret in the same namespace: its entry auth is an htpasswd file, and each other "
               "entry is the API key of the caller that it names";

@@ -94,3 +94,14 @@ bool crd_spec_needs_shared_state(struct kube_run *t, const char *field,
     return kube_run_fail(t, problem, "NeedsSharedState",
                          "%s is not available on Kubernetes: the replicas share no state", field);
 }
+
+bool crd_spec_check_modules(struct kube_run *t, const char *ns, struct kube_problem *problem)
+{
+    const struct kube_options *options = kube_run_options(t);
+    const json_t *allowed = options->module_namespaces;
+    if (allowed != NULL ? kube_json_has(allowed, ns) || kube_json_has(allowed, "*")
+                        : str_eq(str_of(ns), str_of(options->own_namespace)))
+        return true;
+    return kube_run_fail(t, problem, CRD_SPEC_NOT_ALLOWED,
+                         "namespace %s is not in kubernetes.module_namespaces", ns);
+}

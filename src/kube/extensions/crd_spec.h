@@ -43,4 +43,8 @@ bool crd_spec_report(struct kube_run *t, struct model_problems *problems,
 bool crd_spec_needs_shared_state(struct kube_run *t, const char *field,
                                  struct kube_problem *problem);
 
+/* Fails with this reason unless the namespace may have modules. */
+#define CRD_SPEC_NOT_ALLOWED "NamespaceNotAllowed"
+bool crd_spec_check_modules(struct kube_run *t, const char *ns, struct kube_problem *problem);
+
 #endif

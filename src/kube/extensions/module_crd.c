@@ -1,28 +1,19 @@
-/* Module CRD: becomes a module resource. Its result is {name, options}, or {problem}.
+/* Module CRD: becomes a module resource, or names a built-in module. Its result is {name, options},
+ * or {problem}.
  *
  * A source that does not compile leaves the last good version in use, if this pod has one. Any
  * other problem removes the module, so that its rules respond 500. */
 #include "codec/json/json.h"
 #include "kube/extensions/crd_spec.h"
+#include "kube/extensions/policy_references.h"
 #include "kube/extensions/secret_copy.h"
 #include "kube/kube_json.h"
 #include "kube/kube_name.h"
+#include "model/builtin_modules.h"
+#include "model/options_schema.h"
 #include "model/reserved_name.h"
 
-#define NOT_ALLOWED   "NamespaceNotAllowed"
 #define COMPILE_ERROR "CompileError"
-
-static bool check_namespace(struct kube_run *t, struct kube_problem *problem)
-{
-    const struct kube_options *options = kube_run_options(t);
-    const json_t *allowed = options->module_namespaces;
-    const char *ns = kube_run_key(t).ns;
-    if (allowed != NULL ? kube_json_has(allowed, ns) || kube_json_has(allowed, "*")
-                        : str_eq(str_of(ns), str_of(options->own_namespace)))
-        return true;
-    return kube_run_fail(t, problem, NOT_ALLOWED,
-                         "namespace %s is not in kubernetes.module_namespaces", ns);
-}
 
 static bool check_fields(struct kube_run *t, const json_t *spec, struct kube_problem *problem)
 {
@@ -49,7 +40,8 @@ static const char *read_source(struct kube_run *t, const json_t *spec, struct ku
     const json_t *ref = kube_json_at(spec, "configMapRef");
     const char *source = kube_json_text_or(spec, "source", NULL);
     if ((ref == NULL) == (source == NULL)) {
-        (void)kube_run_fail(t, problem, "Invalid", "spec needs either source or configMapRef");
+        (void)kube_run_fail(t, problem, "Invalid",
+                            "spec needs either source or configMapRef, or builtin");
         return NULL;
     }
     if (source != NULL)
@@ -107,7 +99,7 @@ static bool add_module(struct kube_run *t, const json_t *spec, const char *name,
                        struct kube_problem *problem)
 {
     const char *ns = kube_run_key(t).ns;
-    if (!check_namespace(t, problem) || !check_fields(t, spec, problem))
+    if (!crd_spec_check_modules(t, kube_run_key(t).ns, problem) || !check_fields(t, spec, problem))
         return false;
     const char *source = read_source(t, spec, problem);
     if (source == NULL)
@@ -129,6 +121,29 @@ static bool add_module(struct kube_run *t, const json_t *spec, const char *name,
     return kube_run_keep(t, MODEL_MODULE, ns, name);
 }
 
+/* The values of the options are checked with each route. */
+static bool check_builtin(struct kube_run *t, const json_t *spec, struct kube_problem *problem)
+{
+    const json_t *schema = builtin_modules_schema(kube_json_text(spec, "builtin"));
+    const json_t *options = kube_json_at(spec, "options");
+    if (!crd_spec_check_modules(t, kube_run_key(t).ns, problem))
+        return false;
+    if (json_object_size(spec) > (options != NULL ? 2U : 1U))
+        return kube_run_fail(t, problem, "Invalid",
+                             "spec: with builtin, the only other field is options");
+    if (schema == NULL) {
+        char *known = builtin_modules_names();
+        (void)kube_run_fail(t, problem, "Invalid", "spec.builtin: must be one of %s", known);
+        free(known);
+        return false;
+    }
+    const char *unknown = options_schema_find_unknown(schema, options);
+    if (unknown != NULL)
+        return kube_run_fail(t, problem, "Invalid", "spec.options.%s: unknown field", unknown);
+    return options == NULL || policy_references_resolve_options(
+                                  t, schema, kube_run_hold(t, json_deep_copy(options)), problem);
+}
+
 static const json_t *accepted_condition(const json_t *object)
 {
     kube_json_each (condition, kube_json_at(object, "status.conditions")) {
@@ -148,8 +163,8 @@ static bool owns_status(struct kube_run *t, const json_t *object, struct kube_pr
         kube_json_int(observed, "observedGeneration", -1) !=
             kube_json_int(object, "metadata.generation", 0))
         return true;
-    return kube_json_is(observed, "reason", NOT_ALLOWED) &&
-           !str_eq(str_of(problem.reason), STR(NOT_ALLOWED));
+    return kube_json_is(observed, "reason", CRD_SPEC_NOT_ALLOWED) &&
+           !str_eq(str_of(problem.reason), STR(CRD_SPEC_NOT_ALLOWED));
 }
 
 static void translate(struct kube_run *t, const json_t *object)
@@ -158,8 +173,9 @@ static void translate(struct kube_run *t, const json_t *object)
     const char *name = kube_name_fit(t, kube_run_key(t).name, MODEL_NAME_MAX);
     struct kube_problem problem = {0};
     json_t *result = json_object();
-    if (add_module(t, spec, name, &problem)) {
-        kube_json_set_text(result, "name", name);
+    const bool is_builtin = kube_json_at(spec, "builtin") != NULL;
+    if (is_builtin ? check_builtin(t, spec, &problem) : add_module(t, spec, name, &problem)) {
+        kube_json_set_text(result, "name", is_builtin ? kube_json_text(spec, "builtin") : name);
         kube_json_set(result, "options", json_deep_copy(kube_json_at(spec, "options")));
     } else {
         kube_json_set(result, "problem", kube_json_from_problem(problem));

@@ -1,9 +1,13 @@
 #include "kube/extensions/policy_references.h"
 
+#include "kube/extensions/crd_spec.h"
 #include "kube/extensions/secret_copy.h"
 #include "kube/gateway/kube_backend.h"
 #include "kube/kube_json.h"
+#include "model/builtin_modules.h"
+#include "model/options_schema.h"
 #include "model/policies.h"
+#include "model/policies_module.h"
 
 struct walk {
     struct kube_run *t;
@@ -44,8 +48,10 @@ static const char *resolve(struct walk *w, enum model_kind kind, const char *tex
     const char *slash = strchr(text, '/');
     if (kind == MODEL_SERVICE)
         return resolve_service(w, text, path);
+    if (kind == MODEL_MODULE && builtin_modules_find(str_of(text)) == NULL)
+        return fail(w, "Invalid", path, "a Policy can name only a built-in module");
     if (kind == MODEL_MODULE)
-        return fail(w, "Invalid", path, "a Policy cannot name a stored module");
+        return crd_spec_check_modules(w->t, w->policy_ns, &w->problem) ? text : NULL;
     if (kind == MODEL_COLLECTION) {
         copy = secret_copy_credentials(w->t, w->user_ns, secret, SECRET_COPY_CALLERS);
     } else if (kind == MODEL_SECRET && slash != NULL) {
@@ -74,6 +80,12 @@ static void on_reference(void *user, enum model_kind kind, const char *name, con
         kube_json_set_text(w->resolved, key_of(w, name), resolved);
 }
 
+static void on_module(void *user, const char *section, const char *name, json_t *options)
+{
+    (void)section;
+    options_schema_each_given_reference(builtin_modules_schema(name), options, on_reference, user);
+}
+
 /* NOLINTNEXTLINE(misc-no-recursion): the parser limits the depth */
 static void replace_names(const struct walk *w, json_t *value)
 {
@@ -90,6 +102,14 @@ static void replace_names(const struct walk *w, json_t *value)
     json_object_foreach(value, name, member) replace_names(w, member);
 }
 
+static bool finish(struct walk *w, json_t *value, struct kube_problem *problem)
+{
+    if (json_object_size(w->resolved) > 0)
+        replace_names(w, value);
+    return w->problem.reason == NULL ||
+           kube_run_fail(w->t, problem, w->problem.reason, "%s", w->problem.message);
+}
+
 bool policy_references_resolve(struct kube_run *t, json_t *policies, const char *policy_ns,
                                const char *user_ns, struct kube_problem *problem)
 {
@@ -98,8 +118,16 @@ bool policy_references_resolve(struct kube_run *t, json_t *policies, const char 
                      .policy_ns = policy_ns,
                      .user_ns = user_ns};
     policies_each_reference(policies, on_reference, &w);
-    if (json_object_size(w.resolved) > 0)
-        replace_names(&w, policies);
-    return w.problem.reason == NULL ||
-           kube_run_fail(t, problem, w.problem.reason, "%s", w.problem.message);
+    policies_module_each(policies, on_module, &w);
+    return finish(&w, policies, problem);
+}
+
+bool policy_references_resolve_options(struct kube_run *t, const json_t *schema, json_t *options,
+                                       struct kube_problem *problem)
+{
+    const char *ns = kube_run_key(t).ns;
+    struct walk w = {
+        .t = t, .resolved = kube_run_hold(t, json_object()), .policy_ns = ns, .user_ns = ns};
+    options_schema_each_given_reference(schema, options, on_reference, &w);
+    return finish(&w, options, problem);
 }

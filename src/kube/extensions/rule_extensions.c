@@ -5,6 +5,7 @@
 #include "kube/extensions/policy_references.h"
 #include "kube/extensions/policy_stack.h"
 #include "kube/kube_json.h"
+#include "model/builtin_modules.h"
 #include "model/policies.h"
 
 static bool add_module(struct kube_run *t, const char *name, json_t *route,
@@ -13,7 +14,6 @@ static bool add_module(struct kube_run *t, const char *name, json_t *route,
     const struct kube_key key = {KUBE_MODULE, kube_run_key(t).ns, name};
     const json_t *result = kube_run_result(t, key);
     const char *module = kube_json_text_or(result, "name", NULL);
-    const json_t *options = kube_json_at(result, "options");
     if (result == NULL)
         return kube_run_fail(t, problem, "ExtensionNotFound", "Module %s/%s not found", key.ns,
                              name);
@@ -22,9 +22,10 @@ static bool add_module(struct kube_run *t, const char *name, json_t *route,
                              name, kube_json_text(result, "problem.message"));
     }
     kube_json_push(kube_json_array_in(route, "modules"), json_string(module));
+    json_t *options = json_deep_copy(kube_json_at(result, "options"));
     if (options != NULL)
-        kube_json_set(kube_json_object_in(route, "moduleOptions"), module, json_deep_copy(options));
-    return true;
+        kube_json_set(kube_json_object_in(route, "moduleOptions"), module, options);
+    return policy_references_resolve_options(t, builtin_modules_schema(module), options, problem);
 }
 
 static bool add_filter(struct policy_stack *s, const json_t *ref, json_t *route)

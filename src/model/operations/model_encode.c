@@ -3,10 +3,12 @@
 #include "codec/base64.h"
 #include "codec/json/json.h"
 #include "codec/url.h"
+#include "model/builtin_modules.h"
 #include "model/checks.h"
 #include "model/fields.h"
 #include "model/model.h"
 #include "model/module_source.h"
+#include "model/options_schema.h"
 #include "model/policies.h"
 #include "model/route_match.h"
 #include "model/service_url.h"
@@ -183,6 +185,13 @@ static bool has_fraction(const struct fields_field *f, const struct model_resour
     return f->unit == SCALAR_SHARE && *(const int64_t *)slot % SCALAR_PERCENT != 0;
 }
 
+static int format_of_modules(const struct model_resource *r)
+{
+    const bool has_schema =
+        r->kind == MODEL_MODULE && options_schema_of(r->module.compiled) != NULL;
+    return has_schema ? OPTIONS_SCHEMA_FORMAT : builtin_modules_format(r);
+}
+
 uint64_t model_encode_format(const struct model_resource *r)
 {
     int format = limits_by_caller(r) ? 3 : format_of_urls(r);
@@ -202,6 +211,9 @@ uint64_t model_encode_format(const struct model_resource *r)
     }
     if (has_large_source(r) && format < 6)
         format = 6;
+    const int for_modules = format_of_modules(r);
+    if (for_modules > format)
+        format = for_modules;
     if (policies_format(r) > format)
         format = policies_format(r);
     return (uint64_t)format;

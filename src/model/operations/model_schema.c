@@ -1,12 +1,14 @@
 /* API schemas have no "default": openapi-typescript would make such fields required.
  * Input schemas have "x-default" instead, and "x-reset" for a field that a PUT keeps if it is
- * omitted: the value that clears it. "x-unit": "bytes" marks a size, which may also be "10MB". */
+ * omitted: the value that clears it. "x-unit": "bytes" marks a size, which may also be "10MB".
+ * "x-modules" has the options schemas of the built-in modules. */
 #include "model/operations/model_schema.h"
 
 #include <string.h>
 
 #include "base/container.h"
 #include "codec/json/json.h"
+#include "model/builtin_modules.h"
 #include "model/fields.h"
 #include "model/module_options.h"
 #include "model/policies.h"
@@ -166,10 +168,14 @@ static void add_field(json_t *object, const struct fields_field *f, enum model_s
     json_t *schema = value_schema(f, use);
     if (use == MODEL_SCHEMA_CONFIG && (f->flags & FIELDS_SERVER_SET) != 0)
         (void)json_object_set_new(schema, "doNotSuggest", json_true());
+    if (use == MODEL_SCHEMA_CONFIG)
+        (void)module_options_offer_builtins(schema);
     (void)json_object_set_new(schema, "description", json_string(f->doc));
     if (use == MODEL_SCHEMA_INPUT) { /* a NULL value sets nothing */
         (void)json_object_set_new(schema, "x-default", default_of(f));
         (void)json_object_set_new(schema, "x-reset", reset_of(f));
+        if (strcmp(f->name, "moduleOptions") == 0)
+            (void)json_object_set_new(schema, "x-modules", builtin_modules_schemas());
     }
     json_t *properties = json_object_get(object, "properties");
     (void)json_object_set(properties, dot != NULL ? dot + 1 : f->name, schema);

@@ -27,8 +27,8 @@ static json_t *find_format(const struct proxy_request *r)
     json_t *found = NULL;
     for (size_t i = 0; r->route != NULL && found == NULL && i < r->route->module_count; i++) {
         const struct catalog_slot *slot = r->route->modules[i].slot;
-        if (slot != NULL && slot->module != NULL)
-            found = format_of(&slot->module->module, r->path);
+        if (slot != NULL && catalog_slot_module(slot) != NULL)
+            found = format_of(catalog_slot_module(slot), r->path);
     }
     for (size_t i = 0; r->policy != NULL && found == NULL && i < r->policy->shipped_count; i++)
         found = format_of(r->policy->shipped[i], r->path);

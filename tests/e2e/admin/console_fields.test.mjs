@@ -305,3 +305,20 @@ test('what is typed during a save, or before "Show all settings", stays', { skip
     assert.equal((await form('read', ['paths'])).paths.text, '/typed');
     assert.deepEqual(page.problems, []);
 });
+
+test('a built-in module has a form for its options', { skip }, async () => {
+    await api('PUT', 'route/default/hook', { paths: ['/hook'], service: 'other', modules: [{ name: 'other', options: { a: '' } }] });
+    await form('open', 'route/default/hook/settings');
+    await page.fill('[name="modules[1]"]', 'dgate:webhook');
+    await page.selectOption('[name="modules[1].options.format"]', 'stripe');
+    await page.fill('[name="modules[1].options.secret"]', 'typo');
+    assert.match(await form('save'), /secret not found: typo/);
+    assert.equal(await page.getAttribute('[name="modules[1].options.secret"]', 'aria-invalid'), 'true');
+    for (const [name, text] of [['secret', 'other'], ['toleranceSeconds', '60'], ['prefix', 'a'], ['prefix', '']]) await page.fill(`[name="modules[1].options.${name}"]`, text);
+    assert.equal(await form('save'), undefined);
+    const options = async () => (await api('GET', 'route/default/hook')).data.moduleOptions;
+    assert.deepEqual(await options(), { other: { a: '' }, 'dgate:webhook': { format: 'stripe', secret: 'other', toleranceSeconds: 60 } });
+    await page.getByRole('button', { name: 'Remove dgate:webhook' }).click();
+    assert.equal(await form('save'), undefined);
+    assert.deepEqual(await options(), { other: { a: '' } });
+});

@@ -56,6 +56,13 @@ test('the server and the CLI print the same schema', () => {
     assert.deepEqual({ ...printed(SERVER, '--schema'), $schema: '' }, { ...schema, $schema: '' });
 });
 
+test('it knows the options of built-in modules', () => {
+    const route = (name, options) => ({ routes: [{ name: 'r', paths: ['/'], modules: [{ name, options }] }] });
+    assert.ok(validate(route('dgate:webhook', { format: 'stripe', secret: 's' })) && validate(route('own', { any: 1 })));
+    assert.ok(!validate(route('dgate:webhook', { format: 'strip', secret: 's' })));
+    assert.ok(!validate({ namespaces: [{ name: 'n', policies: { upstreamModifier: { name: 'dgate:webhook', options: { any: 1 } } } }] }));
+});
+
 test('it takes units, fractions, snake_case and variables in policies', () => {
     const route = (more) => ({ set: 's', exact: true, routes: [{ name: 'r', paths: ['/'], ...more }] });
     const policies = { cors: { origins: ['*'], max_age: '1d' }, compress: { minSize: '1K' }, split: { service: 's', percent: 0.5 }, respond: { status: '${STATUS}' } };

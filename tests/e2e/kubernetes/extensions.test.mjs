@@ -68,11 +68,32 @@ test('modules run in order, with their ConfigMap, options and Secrets', async ()
     await accepted('Module', 'shop/last', 'RefNotFound');
 });
 
+test('a Module names a built-in module, and closes its rule while it is invalid', async () => {
+    const hook = (spec) => moduleObject('shop/hook', { builtin: 'dgate:webhook', options: { format: 'github', secret: 'hooks/github' }, ...spec });
+    api.put(secret('shop/hooks', { github: 'key' }), hook(), route('shop/hook', filter('Module', 'hook')));
+    await cluster.serves('hook', 401);
+    const headers = { Host: 'hook.test', 'X-Hub-Signature-256': `sha256=${createHmac('sha256', 'key').digest('hex')}` };
+    assert.equal((await request(`http://127.0.0.1:${await cluster.targetPort()}/`, { headers })).status, 200);
+    for (const [spec, reason] of [
+        [{ builtin: 'dgate:later' }, 'Invalid'], [{ source: '' }, 'Invalid'], [{ options: { secrt: 'a' } }, 'Invalid'],
+        [{ options: { format: 'github', secret: 'hooks/other' } }, 'RefNotFound'], [{ options: { format: 'gitlab', secret: 'hooks/github' } }, 'True'],
+    ]) {
+        api.put(hook(spec));
+        await accepted('Module', 'shop/hook', reason);
+        await cluster.serves('hook', 500);
+        api.put(hook());
+        await cluster.serves('hook', 401);
+    }
+    api.delete('Module', 'shop', 'hook');
+});
+
 test('only the allowed namespaces have modules, and shared state is refused', async () => {
     api.put(
         moduleObject('team/m', { source: responding('"team"') }), route('team/forbidden', filter('Module', 'm')),
         policy('shop/rate', { limits: { rateLimit: 1, rateScope: 'cluster' } }), route('shop/shared', filter('Policy', 'rate')));
     await accepted('Module', 'team/m', 'NamespaceNotAllowed');
+    api.put(policy('team/signer', { upstreamModifier: { name: 'dgate:webhook' } }));
+    await accepted('Policy', 'team/signer', 'NamespaceNotAllowed');
     await accepted('Policy', 'shop/rate', 'NeedsSharedState');
     await cluster.serves('forbidden', 500);
     await cluster.serves('shared', 500);

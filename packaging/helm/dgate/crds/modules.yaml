@@ -95,6 +95,9 @@ spec:
               source:
                 description: source code; or use configMapRef
                 type: string
+              builtin:
+                description: built-in module, such as dgate:webhook, in place of source code
+                type: string
               configMapRef:
                 description: ConfigMap entry with the source code
                 type: object

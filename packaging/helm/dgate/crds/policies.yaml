@@ -515,7 +515,7 @@ spec:
                     x-kubernetes-preserve-unknown-fields: true
                     properties:
                       name:
-                        description: 'not available: a Policy cannot name a stored module'
+                        description: built-in module, as dgate:NAME
                         type: string
                         maxLength: 100
                       options:
@@ -899,7 +899,7 @@ spec:
                 x-kubernetes-preserve-unknown-fields: true
                 properties:
                   name:
-                    description: 'not available: a Policy cannot name a stored module'
+                    description: built-in module, as dgate:NAME
                     type: string
                     maxLength: 100
                   options:
