@@ -8,9 +8,11 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/hash.h"
 #include "base/hash_owner.h"
 #include "base/mem.h"
 #include "base/now.h"
+#include "base/time_units.h"
 
 enum {
     CACHE_LINE = 64,
@@ -26,6 +28,9 @@ enum {
     /* Bytes of protected records that one write may move. This bounds the time under the lock. */
     MOVED_MAX = 1024 * 1024,
     READ_ATTEMPTS = 3,
+    SLICE = 16 * 1024, /* a write copies at most this much of a value while it holds the lock */
+    DRAFT_S = 10,      /* the lifetime of a value whose writer was killed */
+    SHARD_SHIFT = 40,  /* the hash bits below it select neither the shard nor the owner */
 };
 
 /* Shard header, followed by the index and the ring. Record offsets are relative to the ring, plus
@@ -181,7 +186,7 @@ static void reset_shard(const struct locked_shard *h)
 static bool lock_shard(const struct node_cache *c, uint64_t hash, struct locked_shard *ret)
 {
     /* The low bits select the index slot, so use higher ones. */
-    struct node_cache_shard *s = shard_at(c, (uint32_t)(hash >> 40) % c->shards);
+    struct node_cache_shard *s = shard_at(c, (uint32_t)(hash >> SHARD_SHIFT) % c->shards);
     int rc = pthread_mutex_trylock(&s->lock);
     if (rc == EBUSY) {
         struct timespec until;
@@ -237,6 +242,13 @@ static uint32_t *find_link(const struct locked_shard *h, uint64_t hash, struct s
     return NULL;
 }
 
+static void link_record(const struct locked_shard *h, uint32_t offset)
+{
+    struct record *r = record_at(h, offset);
+    r->next = h->slots[r->hash & h->mask];
+    h->slots[r->hash & h->mask] = offset;
+}
+
 /* Removes a record from the index. Its bytes stay in the ring. */
 static void drop(const struct locked_shard *h, uint32_t *link)
 {
@@ -261,6 +273,16 @@ static bool fits(const struct locked_shard *h, uint32_t size)
     return h->capacity - s->head >= size || s->tail >= size;
 }
 
+/* Moves the head to the start of the ring, and pads the end. */
+static void wrap(const struct locked_shard *h)
+{
+    struct node_cache_shard *s = h->shard;
+    if (h->capacity - s->head >= sizeof(struct record))
+        *record_at(h, s->head + 1) = (struct record){.size = h->capacity - s->head};
+    s->used += h->capacity - s->head;
+    s->head = 0;
+}
+
 /* Allocates a record at the head. It must fit. */
 static struct record *append(const struct locked_shard *h, uint32_t size, uint32_t *ret_offset)
 {
@@ -269,12 +291,8 @@ static struct record *append(const struct locked_shard *h, uint32_t size, uint32
         s->head = 0;
         s->tail = 0;
     }
-    if (h->capacity - s->head < size) { /* pad the end and wrap */
-        if (h->capacity - s->head >= sizeof(struct record))
-            *record_at(h, s->head + 1) = (struct record){.size = h->capacity - s->head};
-        s->used += h->capacity - s->head;
-        s->head = 0;
-    }
+    if (h->capacity - s->head < size)
+        wrap(h);
     s->laps += s->head == 0;
     *ret_offset = s->head + 1;
     struct record *r = record_at(h, *ret_offset);
@@ -296,8 +314,7 @@ static void insert_record(const struct locked_shard *h, const struct record *fro
     r->live = true;
     *usage_of(h, r) += r->size;
     r->was_read = false;
-    r->next = h->slots[r->hash & h->mask];
-    h->slots[r->hash & h->mask] = offset;
+    link_record(h, offset);
     (void)atomic_fetch_add(&h->shard->entries, 1);
     (void)atomic_fetch_add(&h->shard->bytes, (uint64_t)r->key_len + r->value_len);
 }
@@ -330,8 +347,28 @@ static bool should_reinsert(const struct locked_shard *h, struct eviction *e,
     return r->was_read && e->chances-- > 0;
 }
 
-/* Frees the oldest record. Returns true if it should be reinserted, in which case h->spare has a
- * copy. */
+/* Makes the oldest record the newest where it is, by padding the free space. Returns false if the
+ * space before it is too small for the padding's header. */
+static bool keep_in_place(const struct locked_shard *h, struct record *r)
+{
+    struct node_cache_shard *s = h->shard;
+    const uint32_t gap = s->head <= s->tail ? s->tail - s->head : s->tail;
+    if (gap > 0 && gap < sizeof(*r))
+        return false;
+    if (s->head > s->tail)
+        wrap(h);
+    if (gap > 0)
+        *record_at(h, s->head + 1) = (struct record){.size = gap};
+    s->laps += s->head == 0;
+    s->used += gap;
+    s->tail = s->tail + r->size == h->capacity ? 0 : s->tail + r->size;
+    s->head = s->tail;
+    r->was_read = false;
+    return true;
+}
+
+/* Frees the oldest record, or keeps a large one in place. Returns true if it should be reinserted,
+ * in which case h->spare has a copy. */
 static bool pop_oldest(const struct locked_shard *h, struct eviction *e)
 {
     struct node_cache_shard *s = h->shard;
@@ -342,6 +379,8 @@ static bool pop_oldest(const struct locked_shard *h, struct eviction *e)
         const bool valid = r->live && (r->expires_ns == 0 || r->expires_ns > e->now_ns);
         size = r->size;
         keep = valid && should_reinsert(h, e, r);
+        if (keep && r->value_len > SLICE && keep_in_place(h, r))
+            return false;
         if (keep)
             memcpy(h->spare, r, size);
         else if (valid)
@@ -469,23 +508,95 @@ static bool remove_existing(const struct locked_shard *h, uint64_t hash, struct 
     return true;
 }
 
-static enum node_cache_result put(struct node_cache *c, const struct record *head, struct str key,
-                                  struct str value, uint64_t now_ns, bool replaces)
+/* One call of node_cache_set() or node_cache_add(). */
+struct write {
+    struct record head;
+    struct str key;
+    struct str value;
+    uint64_t now_ns;
+    bool replaces;
+};
+
+/* Appends a draft: a record under another hash, which no lookup finds. Returns false if an add
+ * finds the key. Readers get the previous version until the draft is complete. */
+static bool begin_draft(const struct locked_shard *h, const struct write *w, uint64_t draft_hash)
+{
+    struct record draft = w->head;
+    const uint32_t *previous = find_link(h, w->head.hash, w->key);
+    if (previous != NULL && w->replaces)
+        record_at(h, *previous)->was_read = false;
+    else if (!remove_existing(h, w->head.hash, w->key, w->now_ns, false))
+        return false;
+    draft.hash = draft_hash;
+    draft.expires_ns = w->now_ns + DRAFT_S * (uint64_t)NS_PER_S;
+    evict_for(h, &draft, w->now_ns);
+    insert_record(h, &draft, w->key, (struct str){0});
+    return true;
+}
+
+/* A draft that was evicted counts as stored. */
+static enum node_cache_result publish_draft(const struct locked_shard *h, const struct write *w,
+                                            uint64_t draft_hash)
+{
+    const bool is_free = remove_existing(h, w->head.hash, w->key, w->now_ns, w->replaces);
+    uint32_t *link = find_link(h, draft_hash, w->key);
+    if (link != NULL && is_free) {
+        const uint32_t offset = *link;
+        struct record *r = record_at(h, offset);
+        *link = r->next;
+        r->hash = w->head.hash;
+        r->expires_ns = w->head.expires_ns;
+        link_record(h, offset);
+    } else if (link != NULL) {
+        drop(h, link);
+    }
+    return is_free ? NODE_CACHE_OK : NODE_CACHE_PRESENT;
+}
+
+/* Takes the lock for each slice. Without it, a stalled writer could overwrite newer records. */
+static enum node_cache_result put_in_slices(struct node_cache *c, const struct write *w)
+{
+    const uint64_t hash = w->head.hash ^ (hash_make_seed() >> (64 - SHARD_SHIFT) | 1);
+    struct locked_shard h;
+    if (!lock_shard(c, hash, &h))
+        return NODE_CACHE_BUSY;
+    if (!begin_draft(&h, w, hash)) {
+        unlock_shard(&h);
+        return NODE_CACHE_PRESENT;
+    }
+    for (size_t at = 0; at < w->value.len; at += SLICE) {
+        const uint32_t *link = find_link(&h, hash, w->key);
+        const size_t left = w->value.len - at;
+        if (link == NULL)
+            break;
+        memcpy(record_at(&h, *link)->bytes + w->key.len + at, w->value.p + at,
+               left < SLICE ? left : SLICE);
+        unlock_shard(&h);
+        if (!lock_shard(c, hash, &h))
+            return NODE_CACHE_BUSY;
+    }
+    const enum node_cache_result result = publish_draft(&h, w, hash);
+    unlock_shard(&h);
+    return result;
+}
+
+static enum node_cache_result put(struct node_cache *c, struct write w)
 {
     struct locked_shard h;
-    struct record r = *head;
-    if (key.len + value.len > node_cache_item_max(c))
+    if (w.key.len + w.value.len > node_cache_item_max(c))
         return NODE_CACHE_TOO_LARGE;
-    if (!lock_shard(c, r.hash, &h))
+    const size_t size = sizeof(struct record) + w.key.len + w.value.len;
+    w.head.size = (uint32_t)((size + ALIGN - 1) / ALIGN * ALIGN);
+    w.head.key_len = (uint32_t)w.key.len;
+    w.head.value_len = (uint32_t)w.value.len;
+    if (w.value.len > SLICE)
+        return put_in_slices(c, &w);
+    if (!lock_shard(c, w.head.hash, &h))
         return NODE_CACHE_BUSY;
-    const bool is_free = remove_existing(&h, r.hash, key, now_ns, replaces);
+    const bool is_free = remove_existing(&h, w.head.hash, w.key, w.now_ns, w.replaces);
     if (is_free) {
-        const size_t size = sizeof(struct record) + key.len + value.len;
-        r.size = (uint32_t)((size + ALIGN - 1) / ALIGN * ALIGN);
-        r.key_len = (uint32_t)key.len;
-        r.value_len = (uint32_t)value.len;
-        evict_for(&h, &r, now_ns);
-        insert_record(&h, &r, key, value);
+        evict_for(&h, &w.head, w.now_ns);
+        insert_record(&h, &w.head, w.key, w.value);
     }
     unlock_shard(&h);
     return is_free ? NODE_CACHE_OK : NODE_CACHE_PRESENT;
@@ -495,14 +606,14 @@ enum node_cache_result node_cache_set(struct node_cache *c, uint64_t hash, struc
                                       struct str value, uint64_t expires_ns)
 {
     const struct record r = {.hash = hash, .expires_ns = expires_ns};
-    return put(c, &r, key, value, now_mono_ns(), true);
+    return put(c, (struct write){r, key, value, now_mono_ns(), true});
 }
 
 enum node_cache_result node_cache_add(struct node_cache *c, uint64_t hash, struct str key,
                                       struct str value, uint64_t now_ns, uint64_t expires_ns)
 {
     const struct record r = {.hash = hash, .expires_ns = expires_ns};
-    return put(c, &r, key, value, now_ns, false);
+    return put(c, (struct write){r, key, value, now_ns, false});
 }
 
 enum node_cache_result node_cache_delete(struct node_cache *c, uint64_t hash, struct str key)

@@ -3,7 +3,7 @@
  *
  * A shard is a hash index over a ring of records. New records are appended at the head, and the
  * oldest are evicted from the tail. A record that was read since it was written moves to the head
- * instead (the second chance of the CLOCK algorithm). A replaced or deleted record occupies its
+ * instead (the second chance of the CLOCK algorithm); for a large one, the head moves past it. A replaced or deleted record occupies its
  * bytes until the tail passes it.
  *
  * The hash of a key carries its owner tag (base/hash_owner.h). A namespace that uses more than a

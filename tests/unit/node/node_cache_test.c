@@ -257,6 +257,39 @@ static void test_lock_holder_stopped(void **state)
     assert_true(stats().resets > 0);
 }
 
+/* Large values are written in slices, and keep their place when they get a second chance. */
+static void test_large_values(void **state)
+{
+    (void)state;
+    static char value[VALUE_MAX];
+    char key[16];
+    unsigned seed = 1;
+    memset(value, 'h', sizeof(value));
+    const struct str hot = {value, sizeof(value)};
+    const uint64_t hot_hash = hash_bytes(1, STR("hot"));
+    assert_int_equal(node_cache_add(&cache, hot_hash, STR("hot"), hot, 1, 0), NODE_CACHE_OK);
+    for (int i = 0; i < 3000; i++) {
+        seed = seed * 1103515245U + 12345U;
+        const unsigned k = seed >> 8 & (KEYS - 1);
+        const size_t len = 2 + (seed >> 4) % (i % 2 == 0 ? VALUE_MAX - 2 : 64);
+        put_checked(k, (unsigned char)('a' + i % 26), len);
+        (void)snprintf(key, sizeof(key), "k%u", k);
+        assert_int_equal(strlen(get(key, 1) + 1), len - 1);
+        assert_true(is_intact(k) && is_intact((seed >> 16) % KEYS));
+        if (i % 2 == 0)
+            assert_int_equal(node_cache_delete(&cache, hash_bytes(1, str_of(key)), str_of(key)),
+                             NODE_CACHE_OK);
+        assert_memory_equal(get("hot", 1), value, sizeof(value));
+    }
+    assert_int_equal(node_cache_add(&cache, hot_hash, STR("hot"), hot, 1, 0), NODE_CACHE_PRESENT);
+    for (unsigned k = 0; k < KEYS; k++) {
+        (void)snprintf(key, sizeof(key), "k%u", k);
+        (void)node_cache_delete(&cache, hash_bytes(1, str_of(key)), str_of(key));
+    }
+    assert_int_equal(stats().entries, 1);
+    assert_int_equal(stats().bytes, strlen("hot") + sizeof(value));
+}
+
 static int setup_shards(void **state)
 {
     (void)state;
@@ -345,6 +378,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_eviction, setup, teardown),
         cmocka_unit_test_setup_teardown(test_lock_holder_killed, setup, teardown),
         cmocka_unit_test_setup_teardown(test_lock_holder_stopped, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_large_values, setup, teardown),
         cmocka_unit_test_setup_teardown(test_peek_and_read, setup, teardown),
         cmocka_unit_test_setup_teardown(test_read_is_never_torn, setup, teardown),
         cmocka_unit_test_setup_teardown(test_many_shards, setup_shards, teardown),
