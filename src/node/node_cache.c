@@ -510,7 +510,7 @@ static bool remove_existing(const struct locked_shard *h, uint64_t hash, struct 
 
 /* One call of node_cache_set() or node_cache_add(). */
 struct write {
-    struct record head;
+    struct record *head;
     struct str key;
     struct str value;
     uint64_t now_ns;
@@ -521,11 +521,11 @@ struct write {
  * finds the key. Readers get the previous version until the draft is complete. */
 static bool begin_draft(const struct locked_shard *h, const struct write *w, uint64_t draft_hash)
 {
-    struct record draft = w->head;
-    const uint32_t *previous = find_link(h, w->head.hash, w->key);
+    struct record draft = *w->head;
+    const uint32_t *previous = find_link(h, w->head->hash, w->key);
     if (previous != NULL && w->replaces)
         record_at(h, *previous)->was_read = false;
-    else if (!remove_existing(h, w->head.hash, w->key, w->now_ns, false))
+    else if (!remove_existing(h, w->head->hash, w->key, w->now_ns, false))
         return false;
     draft.hash = draft_hash;
     draft.expires_ns = w->now_ns + DRAFT_S * (uint64_t)NS_PER_S;
@@ -538,14 +538,14 @@ static bool begin_draft(const struct locked_shard *h, const struct write *w, uin
 static enum node_cache_result publish_draft(const struct locked_shard *h, const struct write *w,
                                             uint64_t draft_hash)
 {
-    const bool is_free = remove_existing(h, w->head.hash, w->key, w->now_ns, w->replaces);
+    const bool is_free = remove_existing(h, w->head->hash, w->key, w->now_ns, w->replaces);
     uint32_t *link = find_link(h, draft_hash, w->key);
     if (link != NULL && is_free) {
         const uint32_t offset = *link;
         struct record *r = record_at(h, offset);
         *link = r->next;
-        r->hash = w->head.hash;
-        r->expires_ns = w->head.expires_ns;
+        r->hash = w->head->hash;
+        r->expires_ns = w->head->expires_ns;
         link_record(h, offset);
     } else if (link != NULL) {
         drop(h, link);
@@ -556,7 +556,7 @@ static enum node_cache_result publish_draft(const struct locked_shard *h, const 
 /* Takes the lock for each slice. Without it, a stalled writer could overwrite newer records. */
 static enum node_cache_result put_in_slices(struct node_cache *c, const struct write *w)
 {
-    const uint64_t hash = w->head.hash ^ (hash_make_seed() >> (64 - SHARD_SHIFT) | 1);
+    const uint64_t hash = w->head->hash ^ (hash_make_seed() >> (64 - SHARD_SHIFT) | 1);
     struct locked_shard h;
     if (!lock_shard(c, hash, &h))
         return NODE_CACHE_BUSY;
@@ -586,17 +586,17 @@ static enum node_cache_result put(struct node_cache *c, struct write w)
     if (w.key.len + w.value.len > node_cache_item_max(c))
         return NODE_CACHE_TOO_LARGE;
     const size_t size = sizeof(struct record) + w.key.len + w.value.len;
-    w.head.size = (uint32_t)((size + ALIGN - 1) / ALIGN * ALIGN);
-    w.head.key_len = (uint32_t)w.key.len;
-    w.head.value_len = (uint32_t)w.value.len;
+    w.head->size = (uint32_t)((size + ALIGN - 1) / ALIGN * ALIGN);
+    w.head->key_len = (uint32_t)w.key.len;
+    w.head->value_len = (uint32_t)w.value.len;
     if (w.value.len > SLICE)
         return put_in_slices(c, &w);
-    if (!lock_shard(c, w.head.hash, &h))
+    if (!lock_shard(c, w.head->hash, &h))
         return NODE_CACHE_BUSY;
-    const bool is_free = remove_existing(&h, w.head.hash, w.key, w.now_ns, w.replaces);
+    const bool is_free = remove_existing(&h, w.head->hash, w.key, w.now_ns, w.replaces);
     if (is_free) {
-        evict_for(&h, &w.head, w.now_ns);
-        insert_record(&h, &w.head, w.key, w.value);
+        evict_for(&h, w.head, w.now_ns);
+        insert_record(&h, w.head, w.key, w.value);
     }
     unlock_shard(&h);
     return is_free ? NODE_CACHE_OK : NODE_CACHE_PRESENT;
@@ -605,15 +605,15 @@ static enum node_cache_result put(struct node_cache *c, struct write w)
 enum node_cache_result node_cache_set(struct node_cache *c, uint64_t hash, struct str key,
                                       struct str value, uint64_t expires_ns)
 {
-    const struct record r = {.hash = hash, .expires_ns = expires_ns};
-    return put(c, (struct write){r, key, value, now_mono_ns(), true});
+    struct record r = {.hash = hash, .expires_ns = expires_ns};
+    return put(c, (struct write){&r, key, value, now_mono_ns(), true});
 }
 
 enum node_cache_result node_cache_add(struct node_cache *c, uint64_t hash, struct str key,
                                       struct str value, uint64_t now_ns, uint64_t expires_ns)
 {
-    const struct record r = {.hash = hash, .expires_ns = expires_ns};
-    return put(c, (struct write){r, key, value, now_ns, false});
+    struct record r = {.hash = hash, .expires_ns = expires_ns};
+    return put(c, (struct write){&r, key, value, now_ns, false});
 }
 
 enum node_cache_result node_cache_delete(struct node_cache *c, uint64_t hash, struct str key)
