@@ -12,7 +12,7 @@
 #include "io/loop.h"
 #include "io/poller.h"
 
-enum { HEADER_SIZE = 5, READ_SIZE = 64 * 1024, READS_PER_TURN = 16 };
+enum { HEADER_SIZE = 5, READ_SIZE = 64 * 1024, READS_PER_TURN = 16, KEPT_MAX = 4 * READ_SIZE };
 
 struct ipc {
     struct loop *loop;
@@ -81,6 +81,16 @@ static void watch(struct ipc *i)
     poller_watch(i->poller, i->out.len > 0 ? POLLER_READ | POLLER_WRITE : POLLER_READ);
 }
 
+/* Frees an empty buffer that a large message has grown. */
+static void shrink(struct buf *b)
+{
+    if (b->len > 0 || b->cap <= KEPT_MAX)
+        return;
+    const size_t max = b->max;
+    buf_finish(b);
+    buf_init(b, max);
+}
+
 static void flush(struct ipc *i)
 {
     while (i->out.len > 0) {
@@ -95,6 +105,7 @@ static void flush(struct ipc *i)
         }
         buf_consume(&i->out, (size_t)n);
     }
+    shrink(&i->out);
     watch(i);
 }
 
@@ -124,6 +135,7 @@ static bool deliver(struct ipc *i)
             return false;
         buf_consume(&i->in, HEADER_SIZE + len);
     }
+    shrink(&i->in);
     return true;
 }
 
