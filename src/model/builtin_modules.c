@@ -1,6 +1,7 @@
 #include "model/builtin_modules.h"
 
 #include <assert.h>
+#include <pthread.h>
 
 #include "base/mem.h"
 #include "codec/json/json.h"
@@ -16,6 +17,8 @@ static struct model_resource *modules;
 static const struct model_resource *load(size_t index)
 {
     static char none[] = "";
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* control also reads on a thread */
+    (void)pthread_mutex_lock(&lock);
     if (modules == NULL) {
         size_t count = index + 1;
         while (builtin_modules_files[count].name != NULL)
@@ -34,6 +37,7 @@ static const struct model_resource *load(size_t index)
         };
         assert(m->compiled != NULL);
     }
+    (void)pthread_mutex_unlock(&lock);
     return &modules[index];
 }
 
