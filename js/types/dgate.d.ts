@@ -321,6 +321,8 @@ interface DGateRoute {
     /** True if the upstream gets the path byte for byte instead of the normalized path. */
     readonly rawPath: boolean;
     readonly redirectHttps: boolean;
+    /** The namespace's modules that do not run on this route. */
+    readonly skipModules: readonly string[];
     /** The service as NAME or NAMESPACE/NAME, or "" if the route has backends or none. */
     readonly service: string;
     /** The weighted backends, without their policies. Absent if there are none. */

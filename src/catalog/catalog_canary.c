@@ -39,7 +39,7 @@ static uint64_t make_key(struct catalog_route *r, const struct model_module *m)
     const char *missing = NULL;
     const struct model_module **list = catalog_route_modules(r, m, &count, &missing);
     const int64_t numbers[] = {key_part(m->share), key_part(m->max_errors), key_part(m->max_cpu)};
-    uint64_t h = script_program_fingerprint(r->model, list, count);
+    uint64_t h = script_program_fingerprint(catalog_route_listing(r), list, count);
     free(list);
     h = hash_bytes(h, (struct str){(const char *)numbers, sizeof(numbers)});
     h = hash_bytes(h, str_of(m->header));
@@ -88,9 +88,10 @@ struct script_program *catalog_canary_link(struct catalog_canary *t, struct cata
         return NULL;
     }
     const struct model_module **list = catalog_route_modules(r, t->module, &count, &missing);
-    const enum err_code rc = missing != NULL
-                                 ? err_set(e, ERR_NOT_FOUND, "module %s does not exist", missing)
-                                 : script_program_create(vm, r->model, list, count, &t->program, e);
+    const enum err_code rc =
+        missing != NULL
+            ? err_set(e, ERR_NOT_FOUND, "module %s does not exist", missing)
+            : script_program_create(vm, catalog_route_listing(r), list, count, &t->program, e);
     free(list);
     t->link_failed = rc != ERR_OK;
     return t->program;

@@ -17,6 +17,7 @@
 #include "codec/hex.h"
 #include "model/backends.h"
 #include "model/model.h"
+#include "model/namespace_modules.h"
 #include "node/node_segment.h"
 #include "policy/policy.h"
 #include "script/script_reload.h"
@@ -39,6 +40,26 @@ static void make_loop_token(struct catalog_route *r, const struct node_segment *
                                : hash_bytes(hash_bytes(i, ns), name);
     static_assert(CATALOG_ROUTE_LOOP_TOKEN_SIZE == 2 * sizeof(keys), "two digits for each byte");
     (void)hex_encode(r->loop_token, (struct str){(const char *)keys, sizeof(keys)});
+}
+
+static void acquire_modules(struct catalog_route *r)
+{
+    const struct model_strings *names = &catalog_route_listing(r)->modules;
+    free(r->modules);
+    r->module_count = names->n;
+    r->modules = names->n > 0 ? mem_calloc(names->n, sizeof(*r->modules)) : NULL;
+    for (size_t i = 0; i < names->n; i++)
+        catalog_slot_acquire(&r->modules[i], catalog_slot_get(r->module_slots, str_of(names->v[i])),
+                             r);
+}
+
+/* Requires an unlinked route. */
+static void drop_early(struct catalog_route *r)
+{
+    if (r->early != NULL)
+        namespace_modules_destroy(r->early->merged);
+    free(r->early);
+    r->early = NULL;
 }
 
 struct catalog_route *catalog_route_create(struct model_resource *resource, struct hmap *services,
@@ -66,12 +87,8 @@ struct catalog_route *catalog_route_create(struct model_resource *resource, stru
 
     if (model->service[0] != '\0')
         catalog_slot_acquire(&r->service, catalog_slot_get(services, str_of(model->service)), r);
-    r->module_count = model->modules.n;
-    if (r->module_count > 0)
-        r->modules = mem_calloc(r->module_count, sizeof(*r->modules));
-    for (size_t i = 0; i < r->module_count; i++)
-        catalog_slot_acquire(&r->modules[i], catalog_slot_get(modules, str_of(model->modules.v[i])),
-                             r);
+    r->module_slots = modules;
+    acquire_modules(r);
     return r;
 }
 
@@ -92,6 +109,8 @@ void catalog_route_unref(struct catalog_route *r)
     assert(r->service.slot == NULL && r->program == NULL && !ilist_linked(&r->node));
     free(r->headers.v);
     free(r->modules);
+    drop_early(r);
+    namespace_modules_destroy(r->merged);
     free(r->backends);
     policy_unref(r->policy);
     catalog_limits_destroy(r->limits);
@@ -123,8 +142,48 @@ struct policy *catalog_route_policy(struct catalog_route *r)
     return r->policy;
 }
 
+/* Keeps the program if its modules and options stay the same. */
+static void set_namespace_modules(struct catalog_route *r, const struct model_namespace *ns)
+{
+    struct model_route *merged = namespace_modules_first(ns, r->model) != NULL
+                                     ? namespace_modules_merge(ns, r->model, true)
+                                     : NULL;
+    if (r->early != NULL)
+        catalog_route_unlink(r->early);
+    drop_early(r);
+    if (namespace_modules_equal(merged, r->merged)) {
+        namespace_modules_destroy(merged);
+        return;
+    }
+    catalog_route_unlink(r);
+    for (size_t i = 0; i < r->module_count; i++)
+        catalog_slot_release(r->module_slots, &r->modules[i]);
+    namespace_modules_destroy(r->merged);
+    r->merged = merged;
+    acquire_modules(r);
+}
+
+struct catalog_route *catalog_route_early(struct catalog_route *r)
+{
+    if (r->model->modules.n == 0 && !policy_has_modules(catalog_route_policy(r)))
+        return r;
+    if (r->early == NULL) {
+        struct model_route *merged = namespace_modules_merge(r->ns, r->model, false);
+        r->early = mem_alloc(sizeof(*r->early));
+        /* The namespace's modules come first, so their slots are a prefix of the route's. */
+        *r->early = (struct catalog_route){.model = r->model,
+                                           .merged = merged,
+                                           .modules = r->modules,
+                                           .module_count = merged->modules.n,
+                                           .canaries = r->canaries,
+                                           .is_policy_compiled = true};
+    }
+    return r->early;
+}
+
 void catalog_route_set_namespace(struct catalog_route *r, const struct model_namespace *ns)
 {
+    set_namespace_modules(r, ns);
     if (policy_has_modules(r->policy))
         catalog_route_unlink(r);
     policy_unref(r->policy);
@@ -189,7 +248,7 @@ uint64_t catalog_route_fingerprint(struct catalog_route *r)
     size_t count = 0;
     const char *missing = NULL;
     const struct model_module **list = catalog_route_modules(r, NULL, &count, &missing);
-    r->fingerprint = script_program_fingerprint(r->model, list, count);
+    r->fingerprint = script_program_fingerprint(catalog_route_listing(r), list, count);
     free(list);
     return r->fingerprint;
 }
@@ -199,9 +258,10 @@ static enum err_code link_program(struct catalog_route *r, struct script_vm *vm,
     size_t count = 0;
     const char *missing = NULL;
     const struct model_module **list = catalog_route_modules(r, NULL, &count, &missing);
-    const enum err_code rc = missing != NULL
-                                 ? err_set(e, ERR_NOT_FOUND, "module %s does not exist", missing)
-                                 : script_program_create(vm, r->model, list, count, &r->program, e);
+    const enum err_code rc =
+        missing != NULL
+            ? err_set(e, ERR_NOT_FOUND, "module %s does not exist", missing)
+            : script_program_create(vm, catalog_route_listing(r), list, count, &r->program, e);
     free(list);
     return rc;
 }
@@ -228,7 +288,8 @@ struct script_program *catalog_route_reload(struct catalog_route *r,
     const char *missing = NULL;
     const struct model_module **list = catalog_route_modules(r, canary, &count, &missing);
     assert(missing == NULL); /* deleting a module unlinks its routes */
-    struct script_program *next = script_reload_step(program, r->model, list, count);
+    struct script_program *next =
+        script_reload_step(program, catalog_route_listing(r), list, count);
     free(list);
     return next;
 }
@@ -257,7 +318,7 @@ struct script_program *catalog_route_link(struct catalog_route *r, struct script
     return NULL;
 }
 
-void catalog_route_unlink(struct catalog_route *r)
+static void unlink_program(struct catalog_route *r)
 {
     catalog_canary_destroy(r->canary);
     r->canary = NULL;
@@ -268,4 +329,11 @@ void catalog_route_unlink(struct catalog_route *r)
     free(r->link_error);
     r->link_error = NULL;
     r->start_retries = 0;
+}
+
+void catalog_route_unlink(struct catalog_route *r)
+{
+    unlink_program(r);
+    if (r->early != NULL)
+        unlink_program(r->early);
 }

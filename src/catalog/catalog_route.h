@@ -34,8 +34,11 @@ struct catalog_route {
     char loop_token[CATALOG_ROUTE_LOOP_TOKEN_SIZE];
     struct catalog_slot_ref service;   /* slot is NULL: the route has no service */
     struct catalog_backends *backends; /* NULL: none */
-    struct catalog_slot_ref *modules;  /* in the route's order */
+    struct catalog_slot_ref *modules;  /* as in catalog_route_listing() */
     size_t module_count;
+    struct model_route *merged;       /* model with the namespace's modules; NULL: none run here */
+    struct catalog_route *early;      /* see catalog_route_early(); NULL until then */
+    struct hmap *module_slots;        /* the namespace's */
     struct node_series_handle series; /* per-route statistics */
     struct catalog_limits *limits;    /* NULL: no limits */
     const struct model_namespace *ns; /* borrowed; NULL: the namespace is not declared */
@@ -82,6 +85,17 @@ static inline bool catalog_route_is_current(const struct catalog_route *r)
 {
     return r->canaries != NULL;
 }
+
+/* Returns the model whose modules and options the route runs, with those of the namespace. It is
+ * borrowed until the next update. */
+static inline const struct model_route *catalog_route_listing(const struct catalog_route *r)
+{
+    return r->merged != NULL ? r->merged : r->model;
+}
+
+/* Returns a route that has only the namespace's modules, for early responses. Only the functions
+ * about programs accept it. It is borrowed until the next update. Requires a current route. */
+struct catalog_route *catalog_route_early(struct catalog_route *r);
 
 /* Returns true if the route runs modules: its own, or one that a policy adds. */
 bool catalog_route_has_program(struct catalog_route *r);

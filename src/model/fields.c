@@ -235,6 +235,24 @@ static const struct fields_field namespace_fields[] = {
      .doc = "rate limits that routes share through sharedLimits, by name; each has windows, and "
             "optionally limitBy, rateScope, rateBlock, limitIpv6Prefix and credentialRate; "
             "omitted: unchanged"},
+    {.name = "modules",
+     .type = FIELDS_STRINGS,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_UNIQUE | FIELDS_WITH_OPTIONS | FIELDS_KEEP_IF_OMITTED,
+     AT(namespace.modules),
+     .max = MODEL_NAME_MAX,
+     .check = checks_name,
+     .since = 11,
+     .doc = "modules that run on all routes of the namespace, before their own; an entry may be "
+            "{name, options}; omitted: unchanged"},
+    {.name = "moduleOptions",
+     .alias = "module_options",
+     .type = FIELDS_JSON,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_NULL_CLEARS,
+     AT(namespace.module_options),
+     .since = 11,
+     .doc = "options of the modules, by module name, as in a route"},
     TAGS_FIELD(namespace.tags),
 };
 
@@ -680,6 +698,16 @@ static const struct fields_field route_fields[] = {
      .since = 6,
      .doc = "options of the modules, by module name; if omitted, a module that is listed only by "
             "name keeps its stored options"},
+    {.name = "skipModules",
+     .alias = "skip_modules",
+     .type = FIELDS_STRINGS,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_UNIQUE,
+     AT(route.skip_modules),
+     .max = MODEL_NAME_MAX,
+     .check = checks_name,
+     .since = 11,
+     .doc = "names in the namespace's modules that do not run on this route"},
     {.name = "rateLimit",
      .alias = "rate_limit",
      .type = FIELDS_INT,

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "model/backends.h"
+#include "model/namespace_modules.h"
 #include "model/policies.h"
 
 const json_t *guard_settings_section(struct guard_settings s, const char *path)
@@ -97,14 +98,16 @@ static bool covers_backends(const struct model_route *a, const struct model_rout
 
 static bool covers(struct guard_settings a, struct guard_settings b)
 {
-    return covers_modules(a.route, b.route) && covers_limits(a.route, b.route) &&
-           covers_backends(a.route, b.route) && covers_policies(a, b);
+    return covers_modules(a.route, b.route) && namespace_modules_cover(b.ns, a.route, b.route) &&
+           covers_limits(a.route, b.route) && covers_backends(a.route, b.route) &&
+           covers_policies(a, b);
 }
 
 bool guard_settings_any(struct guard_settings s)
 {
     static const struct model_route open;
-    return !covers((struct guard_settings){.route = &open}, s);
+    return namespace_modules_first(s.ns, s.route) != NULL ||
+           !covers((struct guard_settings){.route = &open}, s);
 }
 
 bool guard_settings_cover(struct guard_settings a, struct guard_settings b)

@@ -107,6 +107,8 @@ void model_destroy(struct model_resource *r)
         destroy_field(r, &table.v[i]);
     if (r->kind == MODEL_ROUTE)
         json_decref(r->route.given_options);
+    if (r->kind == MODEL_NAMESPACE)
+        json_decref(r->namespace.given_options);
     free(r);
 }
 
@@ -140,12 +142,12 @@ static void inherit_field(struct model_resource *r, const struct model_resource 
 void model_inherit_omitted(struct model_resource *r, const struct model_resource *stored)
 {
     const struct fields_table table = fields_of(r->kind);
-    module_options_inherit(r, stored);
     for (size_t i = 0; i < table.n; i++) {
         const struct fields_field *f = &table.v[i];
         if ((r->omitted >> i & 1) != 0 && field_groups_may_keep(r->kind, f))
             inherit_field(r, stored != NULL && field_groups_keeps(r, stored, f) ? stored : NULL, f);
     }
+    module_options_inherit(r, stored);
     if (r->kind == MODEL_ROUTE)
         r->route.match.digest = route_match_digest(r->route.match.when);
     if (r->kind == MODEL_ROUTE)
@@ -283,6 +285,14 @@ bool model_ints_has(const struct model_ints *list, int64_t n)
         if (list->v[i] == n)
             return true;
     }
+    return false;
+}
+
+bool model_strings_has(const struct model_strings *list, const char *text)
+{
+    for (size_t i = 0; i < list->n; i++)
+        if (strcmp(list->v[i], text) == 0)
+            return true;
     return false;
 }
 

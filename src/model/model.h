@@ -67,6 +67,8 @@ struct model_strings {
 /* Frees the strings and the list's memory. */
 void model_strings_finish(struct model_strings *list);
 
+bool model_strings_has(const struct model_strings *list, const char *text);
+
 /* Returns a new JSON array. */
 json_t *model_strings_encode(const struct model_strings *list) __attribute__((warn_unused_result));
 
@@ -80,6 +82,9 @@ struct model_namespace {
     json_t *policy_module; /* see policies_field.is_compiled; may be NULL; not part of the API */
     struct model_strings allowed_hosts; /* host patterns; empty: any host */
     json_t *rate_limits;                /* by name (model/rate_limits.h); NULL: none */
+    struct model_strings modules;       /* for all its routes (model/namespace_modules.h) */
+    json_t *module_options;             /* as in a route, like the next */
+    json_t *given_options;
     struct model_strings tags;
 };
 
@@ -290,7 +295,8 @@ struct model_route {
     struct model_strings modules;
     json_t *module_options; /* by module name (model/module_options.h); NULL: none */
     json_t *given_options;  /* those of the input, if the others are inherited; else NULL */
-    int64_t rate_limit;     /* requests per rate_period_ns; 0: no limit */
+    struct model_strings skip_modules; /* those of the namespace that do not run here */
+    int64_t rate_limit;                /* requests per rate_period_ns; 0: no limit */
     int64_t rate_period_ns;
     int64_t rate_burst;     /* 0: same as rate_limit */
     int64_t rate_scope;     /* enum rate_scope */

@@ -10,6 +10,13 @@
 
 enum { PATH_SIZE = 512, FIELD_SIZE = 160 };
 
+/* The fields of a route or a namespace. */
+struct list {
+    const struct model_strings *names;
+    json_t **options;
+    json_t **given;
+};
+
 struct reader {
     const char *base;
     struct model_problems *problems;
@@ -41,28 +48,28 @@ static void check_value(struct reader *d, const char *field, const json_t *optio
     }
 }
 
-static bool has_module(const struct model_route *r, const char *name)
+static struct list list_of(struct model_resource *r)
 {
-    for (size_t i = 0; i < r->modules.n; i++)
-        if (strcmp(r->modules.v[i], name) == 0)
-            return true;
-    return false;
+    if (r->kind == MODEL_ROUTE)
+        return (struct list){&r->route.modules, &r->route.module_options, &r->route.given_options};
+    struct model_namespace *ns = &r->namespace;
+    return (struct list){&ns->modules, &ns->module_options, &ns->given_options};
 }
 
-static void read_map(struct reader *d, const struct model_route *r, json_t *given)
+static void read_map(struct reader *d, struct list l, json_t *given)
 {
     const char *name = NULL;
     json_t *options = NULL;
-    if (!json_is_null(r->module_options) && !json_is_object(r->module_options)) {
+    if (!json_is_null(*l.options) && !json_is_object(*l.options)) {
         model_problems_add(d->problems, reject(d, "moduleOptions"), "expected an object, got %s",
-                           scalar_type_name(r->module_options));
+                           scalar_type_name(*l.options));
     }
-    json_object_foreach(r->module_options, name, options)
+    json_object_foreach(*l.options, name, options)
     {
         char field[FIELD_SIZE];
         (void)snprintf(field, sizeof(field), "moduleOptions.%s",
                        model_name_valid(str_of(name), MODEL_NAME_MAX) ? name : "?");
-        if (!has_module(r, name))
+        if (!model_strings_has(l.names, name))
             model_problems_add(d->problems, reject(d, field), "is not listed in modules");
         check_value(d, field, options);
         (void)json_object_set(given, name, options);
@@ -86,36 +93,38 @@ static void read_entry(struct reader *d, size_t index, const json_t *entry, json
 }
 
 /* Sets module_options, without empty ones: from given, else from stored. Both may be NULL. */
-static void set_options(struct model_route *r, const json_t *given, const json_t *stored)
+static void set_options(struct list l, const json_t *given, const json_t *stored)
 {
     json_t *all = json_object();
-    for (size_t i = 0; i < r->modules.n; i++) {
-        json_t *options = json_object_get(given, r->modules.v[i]);
+    for (size_t i = 0; i < l.names->n; i++) {
+        json_t *options = json_object_get(given, l.names->v[i]);
         if (options == NULL)
-            options = json_object_get(stored, r->modules.v[i]);
+            options = json_object_get(stored, l.names->v[i]);
         if (json_object_size(options) > 0)
-            (void)json_object_set(all, r->modules.v[i], options);
+            (void)json_object_set(all, l.names->v[i], options);
     }
-    json_decref(r->module_options);
-    r->module_options = json_object_size(all) > 0 ? json_incref(all) : NULL;
+    json_decref(*l.options);
+    *l.options = json_object_size(all) > 0 ? json_incref(all) : NULL;
     json_decref(all);
 }
 
-bool module_options_read(struct model_route *r, const json_t *entries, bool is_listed,
+bool module_options_read(struct model_resource *r, const json_t *entries, bool is_listed,
                          const char *base, struct model_problems *problems)
 {
-    if (r->modules.n == 0 && json_is_null(r->module_options)) {
-        r->module_options = NULL;
+    const struct list l = list_of(r);
+    const bool may_keep_names = r->kind == MODEL_NAMESPACE && !is_listed;
+    if (l.names->n == 0 && json_is_null(*l.options) && !may_keep_names) {
+        *l.options = NULL;
         return true;
     }
     struct reader d = {.base = base, .problems = problems, .ok = true};
     json_t *given = json_object();
-    read_map(&d, r, given);
+    read_map(&d, l, given);
     for (size_t i = 0; i < json_array_size(entries); i++)
         if (json_is_object(json_array_get(entries, i)))
             read_entry(&d, i, json_array_get(entries, i), given);
-    set_options(r, given, NULL);
-    r->given_options = is_listed ? NULL : json_incref(given);
+    set_options(l, given, NULL);
+    *l.given = is_listed ? NULL : json_incref(given);
     json_decref(given);
     return d.ok;
 }
@@ -130,8 +139,11 @@ void module_options_read_schema(struct model_module *m, bool is_listed)
 void module_options_inherit(struct model_resource *r, const struct model_resource *stored)
 {
     if (r->kind == MODEL_ROUTE && r->route.given_options != NULL)
-        set_options(&r->route, r->route.given_options,
+        set_options(list_of(r), r->route.given_options,
                     stored != NULL ? stored->route.module_options : NULL);
+    if (r->kind == MODEL_NAMESPACE && r->namespace.given_options != NULL)
+        set_options(list_of(r), r->namespace.given_options,
+                    stored != NULL ? stored->namespace.module_options : NULL);
     if (r->kind == MODEL_MODULE && r->module.keeps_options_schema) {
         json_decref(r->module.options_schema);
         r->module.options_schema =
@@ -151,14 +163,14 @@ static bool has_entry(const json_t *entries, const char *name)
     return false;
 }
 
-void module_options_prune(json_t *patched, const struct model_route *stored)
+void module_options_prune(json_t *patched, const struct model_strings *stored)
 {
     json_t *options = json_copy(json_object_get(patched, "moduleOptions"));
     if (options == NULL)
         return;
-    for (size_t i = 0; i < stored->modules.n; i++)
-        if (!has_entry(json_object_get(patched, "modules"), stored->modules.v[i]))
-            (void)json_object_del(options, stored->modules.v[i]);
+    for (size_t i = 0; i < stored->n; i++)
+        if (!has_entry(json_object_get(patched, "modules"), stored->v[i]))
+            (void)json_object_del(options, stored->v[i]);
     (void)json_object_set_new(patched, "moduleOptions", options);
 }
 
@@ -166,7 +178,8 @@ json_t *module_options_of(const struct model_route *r, const struct model_module
 {
     if (r->module_options == NULL)
         return NULL;
-    const char *name = has_module(r, m->name) || m->version_of == NULL ? m->name : m->version_of;
+    const char *name =
+        model_strings_has(&r->modules, m->name) || m->version_of == NULL ? m->name : m->version_of;
     return json_object_get(r->module_options, name);
 }
 

@@ -8,20 +8,20 @@
 
 enum { MODULE_OPTIONS_MAX = 64 * 1024 }; /* bytes of JSON, for each module of a route */
 
-/* Completes a decoded route. entries is the input's "modules" and may be NULL. is_listed: the input
+/* Completes a decoded route or namespace. entries is the input's "modules" and may be NULL. is_listed: the input
  * has "moduleOptions", or comes from the store. Returns false after adding problems. */
-bool module_options_read(struct model_route *r, const json_t *entries, bool is_listed,
+bool module_options_read(struct model_resource *r, const json_t *entries, bool is_listed,
                          const char *base, struct model_problems *problems)
     __attribute__((warn_unused_result));
 
 /* Completes a decoded module. is_listed: as above, for "optionsSchema". */
 void module_options_read_schema(struct model_module *m, bool is_listed);
 
-/* The part of model_inherit_omitted() for routes and modules. */
+/* The part of model_inherit_omitted() for options and their schemas. */
 void module_options_inherit(struct model_resource *r, const struct model_resource *stored);
 
-/* Removes from a patched route the stored options of modules that it no longer lists. */
-void module_options_prune(json_t *patched, const struct model_route *stored);
+/* Removes from a patched route or namespace the stored options of modules that it no longer lists. */
+void module_options_prune(json_t *patched, const struct model_strings *stored);
 
 /* Returns the options of m on the route, borrowed, or NULL. A canary gets those of its stable
  * module. */

@@ -44,6 +44,7 @@ struct module_uses module_uses_of(const struct model_resource *r)
     if (r->kind != MODEL_NAMESPACE)
         return r->kind == MODEL_ROUTE ? module_uses_of_route(&r->route) : (struct module_uses){0};
     struct listing l = {.use = {.owner = model_ref_of(r), .ns = r->namespace.name}};
+    add_listed(&l, &r->namespace.modules, r->namespace.module_options);
     policies_module_each(r->namespace.policies, add_selected, &l);
     return l.all;
 }

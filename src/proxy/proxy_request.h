@@ -66,8 +66,10 @@ struct module_subrequest;
     X(LINK_PROGRAM, proxy_program_link, proxy_program_is_needed(r))                                \
     X(PREPARE_HEADERS, proxy_headers_prepare, true)                                                \
     X(HIDE_CREDENTIAL, module_subrequest_hide, r->subrequest != NULL)                              \
-    X(SELECT_SERVICE, proxy_policy_step, policy_has(r->policy, POLICY_SELECT_SERVICE))             \
-    X(AUTH_HEADERS, proxy_policy_step, policy_has(r->policy, POLICY_AUTH_HEADERS))                 \
+    X(SELECT_SERVICE, proxy_policy_step,                                                           \
+      policy_has(r->policy, POLICY_SELECT_SERVICE) && r->held == NULL)                             \
+    X(AUTH_HEADERS, proxy_policy_step,                                                             \
+      policy_has(r->policy, POLICY_AUTH_HEADERS) && r->held == NULL)                               \
     X(GRPC_WEB, proxy_grpc_select_web_mode, r->grpc.kind >= GRPC_WEB)                              \
     X(HOPS, proxy_hops_check, r->service != NULL)                                                  \
     X(BUFFER_REQUEST, module_buffer_request, r->modules != NULL && module_buffer_wants_request(r)) \
@@ -107,6 +109,7 @@ struct module_subrequest;
     X(CLOSED, proxy_end_wait, true)                                                                \
                                                                                                    \
     X(BACKOFF, proxy_attempt_backoff, true)              /* then ATTEMPT */                        \
+    X(RELEASE_RESPONSE, early_response_release, true)    /* then CLOSED */                         \
     X(MODULE_RESPONSE, proxy_response_from_module, true) /* then STREAM or SEND_BODY */            \
     X(ERROR_HANDLER, proxy_modules_error_handler, true)                                            \
     X(ERROR_HANDLED, proxy_modules_error_handled, true) /* or MODULE_RESPONSE */                   \
@@ -253,6 +256,14 @@ struct proxy_rejection {
     struct http_headers headers;
 };
 
+/* An early response that waits for the namespace's modules (downstream/early_response.h). */
+struct proxy_held {
+    uint16_t status;
+    struct http_headers headers;
+    struct str body;
+    uint8_t policy; /* the request's deciding_policy, while a module may still decide */
+};
+
 /* The failure of a request. message is for the client, detail for the log and errorHandler. */
 struct proxy_failure {
     enum proxy_code code; /* NONE for a rejection: see proxy_error_code() */
@@ -356,6 +367,7 @@ struct proxy_request {
     struct proxy_modules *modules; /* NULL: the route runs no modules */
     struct script_program *program;
     struct module_canary *canary; /* NULL: the request takes no part in a canary */
+    struct proxy_held *held;      /* NULL: none */
     /* the modules' view of the request; NULL before START_MODULES */
     const struct script_exchange *script;
     struct script_run *run;                     /* NULL: not started, or ended */

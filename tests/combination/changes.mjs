@@ -15,7 +15,7 @@ export const CHANGES = {
     route: [30, (r, world) => world.putRoute(r, r.pick(SLOTS))],
     service: [12, (r, world) => world.putService(r, r.pick(SERVICES))],
     module: [2, (r, world) => world.putModule(r, r.pick(Object.keys(MODULES)))],
-    namespace: [2, (r, world) => world.putNamespace(r.some(0.5, NAMESPACE_POLICIES))],
+    namespace: [2, (r, world) => world.putNamespace(r.some(0.5, NAMESPACE_POLICIES), r.pick([[], ['shared']]))],
     deleteRoute: [6, async (r, world) => {
         const slot = r.pick(SLOTS.filter(({ permanent }) => !permanent));
         await world.delete(`route/${slot.name}`);

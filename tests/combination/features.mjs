@@ -175,6 +175,7 @@ export const ROUTE_OPTIONS = {
             if (!request.headers['x-hub-signature-256'] && response.headers['x-id'] === request.id) fault('an unsigned webhook is forwarded', request);
         },
     },
+    skipModules: { rare: true, add: fields({ skipModules: ['shared'] }) },
     rateWindows: { add: fields((r) => ({ rateWindows: ['200/1s'], limitBy: r.pick(['client', 'route']), rateHeaders: 'standard' })), acted: hasHeader('ratelimit') },
     sharedLimits: { add: fields({ sharedLimits: ['all'] }) },
     maxConcurrent: { rare: true, add: fields({ maxConcurrent: 4 }) },

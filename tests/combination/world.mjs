@@ -209,8 +209,8 @@ export class World {
         return this.put(`module/${name}`, { moduleType: 'javascript', scope: name === 'shared' ? 'namespace' : r.pick(['route', 'namespace']), payloadRaw: `${prelude(this.upstreams.http)}\n${source}\n// ${r.below(1e9)}`, ...fields });
     }
 
-    putNamespace(policies = {}) {
-        return this.put('namespace/default', { policies, rateLimits: { all: { windows: ['500/1s'] } } });
+    putNamespace(policies = {}, modules = []) {
+        return this.put('namespace/default', { policies, modules, rateLimits: { all: { windows: ['500/1s'] } } });
     }
 
     putListener(r, protocol) {
@@ -222,6 +222,6 @@ export class World {
     async putTcp(r) {
         await this.putListener(r, 'tcp');
         await this.put('service/tcp', { urls: [this.upstreams.tcp], ...r.some(0.4, { balance: 'least_conn', idleTimeout: '300ms', healthConnect: true }) });
-        await this.put('route/tcp', { listeners: ['tcp'], service: 'tcp', ...r.some(0.4, { maxConcurrent: 3, totalTimeout: '200ms' }) });
+        await this.put('route/tcp', { listeners: ['tcp'], service: 'tcp', skipModules: ['shared'], ...r.some(0.4, { maxConcurrent: 3, totalTimeout: '200ms' }) });
     }
 }

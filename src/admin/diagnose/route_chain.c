@@ -9,6 +9,7 @@
 #include "codec/json/json.h"
 #include "model/backends.h"
 #include "model/builtin_modules.h"
+#include "model/namespace_modules.h"
 #include "model/policies.h"
 #include "model/roles.h"
 #include "model/service_sharing.h"
@@ -25,6 +26,7 @@ struct chain {
     const struct model_route *route;
     json_t *inherited; /* the namespace's policies; may be NULL */
     json_t *backends;
+    const struct model_strings *modules; /* with those of the namespace */
 };
 
 static struct model_resource *load(const struct chain *c, enum model_kind kind, struct str ns,
@@ -154,16 +156,17 @@ static bool is_disabled(const struct chain *c)
 static void add_modules(const struct chain *c, json_t *steps)
 {
     const bool are_disabled = is_disabled(c);
-    for (size_t i = 0; i < c->route->modules.n; i++) {
-        const char *name = c->route->modules.v[i];
+    for (size_t i = 0; i < c->modules->n; i++) {
+        const char *name = c->modules->v[i];
         const struct model_ref ref = {
             .kind = MODEL_MODULE, .ns = str_of(c->route->ns), .name = str_of(name)};
         struct str value = {0};
         const bool exists =
             admin_lookup_find(c->read, &ref, &value) || builtin_modules_find(ref.name) != NULL;
-        (void)json_array_append_new(steps, json_pack("{s:s, s:s, s:o*, s:o*}", "type", "module",
-                                                     "name", name, "missing", flag(!exists),
-                                                     "disabled", flag(are_disabled)));
+        (void)json_array_append_new(
+            steps, json_pack("{s:s, s:s, s:o*, s:o*, s:o*}", "type", "module", "name", name,
+                             "inherited", flag(!model_strings_has(&c->route->modules, name)),
+                             "missing", flag(!exists), "disabled", flag(are_disabled)));
     }
 }
 
@@ -250,10 +253,13 @@ static void add_backends(struct chain *c, const struct policy *p)
 json_t *route_chain_describe(const struct admin_request *rq, struct store_read *read,
                              const struct model_resource *route)
 {
-    struct chain c = {rq, read, route, &route->route, NULL, json_array()};
+    struct chain c = {rq, read, route, &route->route, NULL, json_array(), &route->route.modules};
     struct model_resource *ns = load(&c, MODEL_NAMESPACE, STR(""), str_of(c.route->ns));
     struct policy *p =
         policy_create(rq->admin->options.policies, ns != NULL ? &ns->namespace : NULL, c.route);
+    struct model_route *merged =
+        namespace_modules_merge(ns != NULL ? &ns->namespace : NULL, c.route, true);
+    c.modules = &merged->modules;
     json_t *domains = json_array();
     c.inherited = ns != NULL ? ns->namespace.policies : NULL;
     node_gather_each_in(read, MODEL_DOMAIN, str_of(c.route->ns), add_domain, domains);
@@ -261,6 +267,7 @@ json_t *route_chain_describe(const struct admin_request *rq, struct store_read *
     json_t *chain = json_pack("{s:o, s:o, s:o, s:o, s:o}", "listeners", listeners_of(&c), "domains",
                               domains, "steps", steps_of(&c, p), "disabledPolicies",
                               disabled_policies(&c), "backends", c.backends);
+    namespace_modules_destroy(merged);
     policy_unref(p);
     model_destroy(ns);
     return chain;

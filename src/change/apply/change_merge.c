@@ -238,13 +238,10 @@ struct attempt {
     json_t *result;
 };
 
-static bool lists_module(const struct model_resource *route, const char *name)
+static bool lists_module(const struct model_resource *r, const char *name)
 {
-    for (size_t i = 0; i < route->route.modules.n; i++) {
-        if (strcmp(route->route.modules.v[i], name) == 0)
-            return true;
-    }
-    return false;
+    return model_strings_has(r->kind == MODEL_ROUTE ? &r->route.modules : &r->namespace.modules,
+                             name);
 }
 
 static bool is_foreign(const struct attempt *a, const struct unit *u)

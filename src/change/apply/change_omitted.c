@@ -22,6 +22,10 @@ void change_omitted_reset(struct model_resource *wanted)
         json_decref(wanted->route.given_options);
         wanted->route.given_options = NULL;
     }
+    if (wanted->kind == MODEL_NAMESPACE) {
+        json_decref(wanted->namespace.given_options);
+        wanted->namespace.given_options = NULL;
+    }
 }
 
 /* Returns true if stored has a value in a field that wanted omits. It is true for few resources,
@@ -35,6 +39,9 @@ static bool may_keep(struct model_resource *wanted, struct model_resource *store
         return wanted->module.keeps_options_schema && stored->module.options_schema != NULL;
     if (wanted->kind == MODEL_ROUTE && wanted->route.given_options != NULL &&
         stored->route.module_options != NULL)
+        return true;
+    if (wanted->kind == MODEL_NAMESPACE && wanted->namespace.given_options != NULL &&
+        stored->namespace.module_options != NULL)
         return true;
     const struct fields_table table = fields_of(wanted->kind);
     for (size_t i = 0; i < table.n; i++) {

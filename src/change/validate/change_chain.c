@@ -306,6 +306,34 @@ void change_chain_check(const struct model_route *route, const struct change_mod
     check((struct chain){.route = route, .facts = facts, .report = report_fn, .user = user});
 }
 
+static void ignore(void *user, size_t index, size_t other, enum change_chain_level level,
+                   const char *text)
+{
+    (void)user;
+    (void)index;
+    (void)other;
+    (void)level;
+    (void)text;
+}
+
+bool change_chain_is_library(const struct model_route *route,
+                             const struct change_module *const *facts, const char *name)
+{
+    const size_t n = route->modules.n;
+    const struct chain c = {.route = route,
+                            .facts = facts,
+                            .report = ignore,
+                            .reaches = mem_calloc(n * n, sizeof(bool))};
+    bool found = false;
+    for (size_t i = 0; i < n; i++)
+        check_imports(&c, i);
+    close_transitively(&c);
+    for (size_t i = 0; i < n; i++)
+        found = found || (strcmp(route->modules.v[i], name) == 0 && is_library(&c, i));
+    free(c.reaches);
+    return found;
+}
+
 struct comparison {
     struct model_strings stable; /* the problems without the canary */
     change_chain_fn report;      /* NULL while those are collected */

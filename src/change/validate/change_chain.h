@@ -25,6 +25,10 @@ typedef void (*change_chain_fn)(void *user, size_t index, size_t other,
 void change_chain_check(const struct model_route *route, const struct change_module *const *facts,
                         change_chain_fn report, void *user);
 
+/* Returns true if the route lists the module only because another one imports it. */
+bool change_chain_is_library(const struct model_route *route,
+                             const struct change_module *const *facts, const char *name);
+
 /* A canary, which takes the place of the route's module `index`. */
 struct change_chain_canary {
     size_t index;

@@ -12,8 +12,10 @@
 #include "change/validate/change_backends.h"
 #include "change/validate/change_chain.h"
 #include "change/validate/change_match.h"
+#include "change/validate/change_namespace_modules.h"
 #include "change/validate/change_policies.h"
 #include "change/validate/change_versions.h"
+#include "change/validate/module_facts.h"
 #include "change/validate/option_references.h"
 #include "change/validate/route_conflicts.h"
 #include "codec/json/json.h"
@@ -119,57 +121,6 @@ static void check_route_paths(struct check *c, const struct change_part *e)
     }
 }
 
-/* The modules of a route after the change. */
-struct chain {
-    const struct model_route *route;
-    const struct change_module **facts; /* one per module; NULL: missing */
-    const struct change_part **parts;   /* the parts that put them; NULL: stored */
-    struct change_module *read;         /* owned facts of those parts */
-    /* Each array has one more element, for a canary. */
-};
-
-static void chain_finish(struct chain *l)
-{
-    for (size_t i = 0; i <= l->route->modules.n; i++)
-        validation_cache_finish_module(&l->read[i]);
-    free(l->read);
-    free(l->parts);
-    free(l->facts);
-}
-
-static void chain_load(struct check *c, struct chain *l, size_t i, const char *name)
-{
-    struct str value = {0};
-    struct model_ref ref = ref_to(MODEL_MODULE, str_of(l->route->ns), name);
-    struct buf key;
-    if (!change_view_get(c->view, &ref, &l->parts[i], &value) || l->parts[i] != NULL) {
-        const struct model_module *m =
-            l->parts[i] != NULL ? &l->parts[i]->resource->module : builtin_modules_find(ref.name);
-        if (m != NULL) {
-            validation_cache_read_module(m->compiled, &l->read[i]);
-            l->facts[i] = &l->read[i];
-        }
-        return;
-    }
-    buf_init(&key, STORE_KEY_MAX);
-    if (model_key(&key, &ref))
-        l->facts[i] = validation_cache_module(c->facts, buf_str(&key), value);
-    buf_finish(&key);
-}
-
-static void chain_init(struct check *c, struct chain *l, const struct model_route *route)
-{
-    const size_t n = route->modules.n + 1;
-    *l = (struct chain){
-        .route = route,
-        .facts = mem_calloc(n, sizeof(struct change_module *)),
-        .parts = mem_calloc(n, sizeof(struct change_part *)),
-        .read = mem_calloc(n, sizeof(struct change_module)),
-    };
-    for (size_t i = 0; i < route->modules.n; i++)
-        chain_load(c, l, i, route->modules.v[i]);
-}
-
 /* Returns true if the part, which may be NULL, puts a source that the module does not have yet. */
 static bool is_new_source(const struct change_part *e)
 {
@@ -240,7 +191,7 @@ static void report_in_canary(void *user, size_t index, size_t other, enum change
 
 /* Checks the route with each canary in place of its stable module. cause is the part that puts the
  * route or one of its modules; if it is NULL, only canaries that the request puts are checked. */
-static void check_canaries(struct check *c, struct chain *l, const struct change_part *cause)
+static void check_canaries(struct check *c, struct module_facts *l, const struct change_part *cause)
 {
     const size_t n = l->route->modules.n;
     for (size_t i = 0; i < n; i++) {
@@ -252,7 +203,7 @@ static void check_canaries(struct check *c, struct chain *l, const struct change
         l->read[n] = (struct change_module){0};
         l->facts[n] = NULL;
         l->parts[n] = NULL;
-        chain_load(c, l, n, name);
+        module_facts_load(l, c->view, c->facts, n, name);
         struct canary_report to = {c, l->parts[n], cause};
         const struct change_chain_canary canary = {i, name, l->facts[n]};
         if (to.canary != NULL || cause != NULL)
@@ -262,7 +213,7 @@ static void check_canaries(struct check *c, struct chain *l, const struct change
 
 struct route_report {
     struct check *check;
-    const struct chain *chain;
+    const struct module_facts *chain;
     const struct change_part *route; /* the part that puts it */
 };
 
@@ -278,16 +229,6 @@ static void report_in_route(void *user, size_t index, size_t other, enum change_
     change_check_problem(list_for(r->check, level, is_new), r->route->path, field, "%s", text);
 }
 
-static void report_missing_module(struct check *c, const struct change_part *e, const char *field,
-                                  const char *name)
-{
-    char *known = builtin_modules_has_prefix(str_of(name)) ? builtin_modules_names() : NULL;
-    CHANGE_CHECK_PROBLEM_AS(
-        c->problems, MODEL_PROBLEM_REFERENCE_NOT_FOUND, e->path, field, "module not found: %s%s%s",
-        name, known != NULL ? "; the built-in modules are " : "", known != NULL ? known : "");
-    free(known);
-}
-
 /* Takes ownership of uses. */
 static void check_option_references(struct check *c, struct module_uses uses)
 {
@@ -298,18 +239,15 @@ static void check_option_references(struct check *c, struct module_uses uses)
 
 static void check_route_modules(struct check *c, const struct change_part *e)
 {
-    struct chain l;
+    struct module_facts l;
     struct route_report to = {c, &l, e};
-    chain_init(c, &l, &e->resource->route);
-    for (size_t i = 0; i < l.route->modules.n; i++) {
-        char field[32];
-        (void)snprintf(field, sizeof(field), "modules[%zu]", i);
+    module_facts_init(&l, c->view, c->facts, &e->resource->route);
+    for (size_t i = 0; i < l.route->modules.n; i++)
         if (l.facts[i] == NULL)
-            report_missing_module(c, e, field, l.route->modules.v[i]);
-    }
+            module_facts_report_missing(&l, i, e, c->problems);
     change_chain_check(l.route, l.facts, report_in_route, &to);
     check_canaries(c, &l, e);
-    chain_finish(&l);
+    module_facts_finish(&l);
 }
 
 static void check_route(struct check *c, const struct change_part *e)
@@ -543,6 +481,8 @@ static void check_namespace_uses(struct check *c, struct str ns)
     const struct model_resource *r = change_view_find(c->view, &u.user, &stored);
     if (r != NULL) {
         policies_each_reference(r->namespace.policies, record_use, &u);
+        for (size_t i = 0; i < r->namespace.modules.n; i++)
+            record_use(&u, MODEL_MODULE, r->namespace.modules.v[i], "");
         record_option_uses(&u, module_uses_of(r));
     }
     if (stored != NULL && c->puts_modules)
@@ -560,7 +500,7 @@ static void record_version_use(void *user, const struct model_module *m)
 
 struct module_report {
     struct check *check;
-    const struct chain *chain;
+    const struct module_facts *chain;
 };
 
 /* Attributes the problem to a module that the request puts. A problem of other modules is not new,
@@ -590,13 +530,13 @@ static void check_new_modules(struct check *c, const struct model_route *r)
     }
     if (cause == NULL && !has_canary)
         return;
-    struct chain l;
-    chain_init(c, &l, r);
+    struct module_facts l;
+    module_facts_init(&l, c->view, c->facts, r);
     struct module_report to = {c, &l};
     if (cause != NULL)
         change_chain_check(r, l.facts, report_in_module, &to);
     check_canaries(c, &l, cause);
-    chain_finish(&l);
+    module_facts_finish(&l);
 }
 
 static bool on_route(void *user, const struct change_view_item *item)
@@ -695,6 +635,8 @@ static void check_entry(struct check *c, size_t i)
     c->puts_modules = c->puts_modules || change_part_is(e, CHANGE_PUT, MODEL_MODULE);
     if (concerns_routes(e))
         add_namespace(c, e->ref.ns);
+    if (change_part_is(e, CHANGE_PUT, MODEL_NAMESPACE) && e->resource->namespace.modules.n > 0)
+        add_namespace(c, e->ref.name);
 }
 
 static void check_uses(struct check *c)
@@ -731,8 +673,10 @@ void change_check_run(struct change_view *v, struct validation_cache *facts,
         buf_init(&c.users[i].text, USERS_TEXT_MAX);
     for (size_t i = 0; i < n; i++)
         check_entry(&c, i);
-    for (size_t i = 0; i < c.namespaces.n; i++)
+    for (size_t i = 0; i < c.namespaces.n; i++) {
         check_routes_of(&c, c.namespaces.v[i]);
+        change_namespace_modules_check(v, facts, parts, n, c.namespaces.v[i], result);
+    }
     check_uses(&c);
     for (size_t i = 0; i < n; i++)
         buf_finish(&c.users[i].text);

@@ -142,6 +142,8 @@ static void add_route(struct route_index_terms *terms, struct str ns,
     policies_each_reference(route->policies, add_reference, &r);
     for (size_t i = 0; i < route->modules.n; i++)
         route_index_add_users(terms, ns, MODEL_MODULE, str_of(route->modules.v[i]));
+    for (size_t i = 0; i < route->skip_modules.n; i++)
+        route_index_add_users(terms, ns, MODEL_MODULE, str_of(route->skip_modules.v[i]));
     for (size_t i = 0; i < route->listeners.n; i++)
         route_index_add_users(terms, ns, MODEL_LISTENER, str_of(route->listeners.v[i]));
 }

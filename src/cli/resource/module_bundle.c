@@ -126,6 +126,13 @@ static json_t *listed_with(const json_t *lists, json_t *module)
             (void)json_array_extend(listed, names);
         json_decref(names);
     }
+    const json_t *namespaces = json_object_get(lists, "namespaces");
+    for (size_t i = 0; i < json_array_size(namespaces); i++) {
+        json_t *names = modules_of(json_array_get(namespaces, i));
+        if (contains(names, json_object_get(module, "name")) || contains(names, stable))
+            (void)json_array_extend(listed, names);
+        json_decref(names);
+    }
     const bool has_route = json_array_size(listed) > 0;
     for (size_t i = 0; i < json_array_size(modules) && !has_route; i++) {
         const json_t *other = json_array_get(modules, i);

@@ -633,10 +633,10 @@ static void decode_module_options(struct decoding *d, const struct given *given)
     if (d->r->kind == MODEL_MODULE) {
         module_options_read_schema(
             &d->r->module, is_stored || given_value(d, given, STR("optionsSchema")) != NULL);
-    } else if (d->r->kind == MODEL_ROUTE) {
+    } else if (d->r->kind == MODEL_ROUTE || d->r->kind == MODEL_NAMESPACE) {
         const bool is_listed = is_stored || given_value(d, given, STR("moduleOptions")) != NULL;
-        d->failed = !module_options_read(&d->r->route, given_value(d, given, STR("modules")),
-                                         is_listed, d->base, d->problems);
+        d->failed = !module_options_read(d->r, given_value(d, given, STR("modules")), is_listed,
+                                         d->base, d->problems);
     }
 }
 

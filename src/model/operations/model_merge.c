@@ -156,7 +156,9 @@ json_t *model_merge(const struct model_resource *r, json_t *patch)
             copy_untouched(&m, &m.table.v[i]);
     }
     if (r->kind == MODEL_ROUTE)
-        module_options_prune(m.result, &r->route);
+        module_options_prune(m.result, &r->route.modules);
+    if (r->kind == MODEL_NAMESPACE)
+        module_options_prune(m.result, &r->namespace.modules);
     json_decref(m.stored);
     return m.result;
 }

@@ -10,8 +10,7 @@
 #include "policies/policy_table.h"
 #include "policy/policy_template.h"
 #include "proxy/client_ip.h"
-#include "proxy/downstream/proxy_response.h"
-#include "proxy/forward/proxy_headers.h"
+#include "proxy/downstream/early_response.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_listener.h"
 #include "proxy/proxy_policy.h"
@@ -155,7 +154,6 @@ static enum proxy_action redirect(struct proxy_request *r, const void *config)
     const struct origin from = request_origin(r);
     const struct origin to = target_origin(c, from);
     struct http_headers own = {0};
-    struct http_headers fields;
     struct str target;
     struct str location;
     if (!make_target(c, r, &target))
@@ -168,10 +166,9 @@ static enum proxy_action redirect(struct proxy_request *r, const void *config)
     }
     const struct str query = c->drops_query ? STR("") : r->query;
     if (!make_location(r, is_absolute ? &to : NULL, target, query, &location) ||
-        !http_head_add(&own, &r->down->arena, STR("Location"), location) ||
-        !proxy_headers_local_response(r, &own, &fields))
+        !http_head_add(&own, &r->down->arena, STR("Location"), location))
         return proxy_error_out_of_memory(r);
-    return proxy_response_send_local(r, c->status, &fields, (struct str){0}, (struct str){0});
+    return early_response_send(r, c->status, &own, (struct str){0});
 }
 
 const struct policy_type redirect_policy = {

@@ -8,8 +8,7 @@
 #include "model/policies_fields.h"
 #include "policies/policy_table.h"
 #include "proxy/client_ip.h"
-#include "proxy/downstream/proxy_response.h"
-#include "proxy/forward/proxy_headers.h"
+#include "proxy/downstream/early_response.h"
 #include "proxy/proxy_error.h"
 
 enum { BODY_MAX = 1024 * 1024 };
@@ -82,14 +81,13 @@ static enum proxy_action respond(struct proxy_request *r, const void *config)
     const struct respond_config *c = config;
     struct arena *a = &r->down->arena;
     struct http_headers own = {0};
-    struct http_headers fields;
     if (is_exempt(c, client_ip_address(r)))
         return PROXY_NEXT;
     if ((c->content_type.len > 0 &&
          !http_head_add(&own, a, STR("Content-Type"), c->content_type)) ||
-        !add_retry_after(c, a, &own) || !proxy_headers_local_response(r, &own, &fields))
+        !add_retry_after(c, a, &own))
         return proxy_error_out_of_memory(r);
-    return proxy_response_send_local(r, c->status, &fields, (struct str){0}, buf_str(&c->body));
+    return early_response_send(r, c->status, &own, buf_str(&c->body));
 }
 
 const struct policy_type respond_policy = {

@@ -63,6 +63,7 @@ static const struct {
     [PROXY_SEND_BODY] = {RESPONSE, false, NULL},
     [PROXY_CLOSED] = {RESPONSE, false, NULL},
     [PROXY_BACKOFF] = {BACKOFF, false, "wait before the retry"},
+    [PROXY_RELEASE_RESPONSE] = {GATEWAY, false, "send the early response"},
     [PROXY_ERROR_HANDLER] = {MODULE, true, "errorHandler"},
     [PROXY_ERROR_HANDLED] = {MODULE, false, "errorHandler"},
     [PROXY_ERROR] = {RESPONSE, false, NULL},

@@ -10,6 +10,7 @@
 #include "node/node_segment.h"
 #include "policy/policy_caller.h"
 #include "proxy/client_ip.h"
+#include "proxy/modules/proxy_program.h"
 
 enum { WARMUP_REQUESTS = 10, SERVER_ERROR = 500, REASON_SIZE = 160 };
 
@@ -41,7 +42,8 @@ static bool is_selected(const struct proxy_request *r, const struct catalog_cana
 
 struct script_program *module_canary_choose(struct proxy_request *r)
 {
-    struct catalog_canary *t = catalog_route_canary(r->route);
+    struct catalog_route *route = proxy_program_route(r);
+    struct catalog_canary *t = catalog_route_canary(route);
     const struct model_module *m = t->module;
     struct script_program *program = NULL;
     struct err e = {0};
@@ -50,7 +52,7 @@ struct script_program *module_canary_choose(struct proxy_request *r)
         return NULL;
     const bool is_new = is_selected(r, t);
     if (is_new)
-        program = catalog_canary_link(t, r->route, catalog_vm(r->proxy->catalog), &e);
+        program = catalog_canary_link(t, route, catalog_vm(r->proxy->catalog), &e);
     if (is_new && program == NULL) {
         roll_back(r, t->key, str_of(m->name), str_of(m->version_of), e.msg);
         return NULL;

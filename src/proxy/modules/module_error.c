@@ -42,7 +42,7 @@ static bool is_final(const struct proxy_request *r, const struct proxy_failure *
 void module_error_record(struct proxy_request *r, const struct proxy_failure *f)
 {
     const struct proxy_options *o = &r->proxy->options;
-    const struct model_route *route = r->route->model;
+    const struct model_route *route = catalog_route_listing(r->route);
     proxy_request_count(r, PROXY_COUNTER_MODULE_ERRORS);
     if (r->canary != NULL)
         r->canary->failed = true;

@@ -201,7 +201,7 @@ bool module_retry_can_repeat(const struct proxy_request *r)
 {
     const struct proxy_modules *m = r->modules;
     return m->saved != NULL && m->saved->count == 0 && m->repeats < REPEATS_MAX &&
-           catalog_route_is_current(r->route) && catalog_route_has_program(r->route);
+           proxy_program_is_available(r);
 }
 
 enum proxy_action module_retry_repeat(struct proxy_request *r)

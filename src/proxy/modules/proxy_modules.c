@@ -166,7 +166,11 @@ enum proxy_action proxy_modules_begin(struct proxy_request *r)
             return action;
     }
     const bool ok = r->run != NULL ? fill_exchange(r) : begin_run(r);
-    return ok ? PROXY_NEXT : proxy_error_out_of_memory(r);
+    if (!ok)
+        return proxy_error_out_of_memory(r);
+    if (r->held == NULL || proxy_request_has_function(r, SCRIPT_REQUEST_MODIFIER))
+        return PROXY_NEXT;
+    return proxy_request_jump(r, PROXY_RELEASE_RESPONSE);
 }
 
 enum proxy_action proxy_modules_modify_request(struct proxy_request *r)
@@ -237,6 +241,8 @@ enum proxy_action proxy_modules_request_modified(struct proxy_request *r)
     if (!apply_changes(r))
         return reject_request(r);
     r->modules->has_passed_modifiers = true;
+    if (r->held != NULL)
+        return proxy_request_jump(r, PROXY_RELEASE_RESPONSE);
     return m->has_chosen_service ? module_retry_check_service(r) : PROXY_NEXT;
 }
 

@@ -41,10 +41,10 @@ static void on_started(struct script_waiter *w)
 static struct script_program *find_program(struct proxy_request *r, struct err *e)
 {
     struct script_program *program = NULL;
-    if (catalog_route_canary(r->route) != NULL)
+    struct catalog_route *route = proxy_program_route(r);
+    if (catalog_route_canary(route) != NULL)
         program = module_canary_choose(r);
-    return program != NULL ? program
-                           : catalog_route_link(r->route, catalog_vm(r->proxy->catalog), e);
+    return program != NULL ? program : catalog_route_link(route, catalog_vm(r->proxy->catalog), e);
 }
 
 /* Returns true if the program failed to start, and the route has another: choosing again rolls a
@@ -53,7 +53,7 @@ static bool has_fallback(const struct proxy_request *r)
 {
     return script_start_error(r->program) != NULL &&
            ((r->canary != NULL && r->canary->is_canary) || script_reload_has_failed(r->program)) &&
-           catalog_route_is_current(r->route) && catalog_route_has_program(r->route);
+           proxy_program_is_available(r);
 }
 
 static bool choose_again(struct proxy_request *r, bool wants_newest, struct err *e)
@@ -105,6 +105,16 @@ enum proxy_action proxy_program_retain(struct proxy_request *r)
     return PROXY_NEXT;
 }
 
+/* Like module_breaker_reject(). From here on, a failure is not that of the responding policy. */
+static bool reject_held(struct proxy_request *r, uint64_t *probe, enum proxy_action *action)
+{
+    struct catalog_route *route = proxy_program_route(r);
+    r->held->policy = r->deciding_policy;
+    r->deciding_policy = 0;
+    return module_breaker_reject_program(
+        r, route != r->route ? catalog_route_fingerprint(route) : 0, probe, action);
+}
+
 enum proxy_action proxy_program_link(struct proxy_request *r)
 {
     if (r->modules != NULL)
@@ -114,10 +124,11 @@ enum proxy_action proxy_program_link(struct proxy_request *r)
     uint64_t probe = 0;
     /* The route may have lost its program: its only module was a namespace validator that has been
      * removed. */
-    if (catalog_route_is_current(r->route) && catalog_route_has_program(r->route)) {
+    if (proxy_program_is_available(r)) {
         enum proxy_action action;
         struct err e __attribute__((uninitialized));
-        if (module_breaker_reject(r, &probe, &action))
+        if (r->held != NULL ? reject_held(r, &probe, &action)
+                            : module_breaker_reject(r, &probe, &action))
             return action;
         program = find_program(r, &e);
         if (program == NULL)

@@ -13,6 +13,18 @@ static inline bool proxy_program_is_needed(const struct proxy_request *r)
     return r->route->module_count > 0 || policy_has_modules(r->policy);
 }
 
+/* Returns the route whose program the request runs. Requires a current route. */
+static inline struct catalog_route *proxy_program_route(const struct proxy_request *r)
+{
+    return r->held != NULL ? catalog_route_early(r->route) : r->route;
+}
+
+/* Returns true if the request can get its route's current program. */
+static inline bool proxy_program_is_available(const struct proxy_request *r)
+{
+    return catalog_route_is_current(r->route) && catalog_route_has_program(proxy_program_route(r));
+}
+
 /* Step RETAIN_PROGRAM: takes a reference to the program before authentication. The route may be
  * replaced while authentication is suspended; the request then continues with this program. */
 enum proxy_action proxy_program_retain(struct proxy_request *r);

@@ -7,6 +7,7 @@
 #include "catalog/catalog_route.h"
 #include "proxy/client_ip.h"
 #include "proxy/diagnose/request_trace.h"
+#include "proxy/downstream/early_response.h"
 #include "proxy/downstream/proxy_access.h"
 #include "proxy/downstream/proxy_limits.h"
 #include "proxy/downstream/proxy_match.h"

@@ -34,12 +34,27 @@ static bool check_client(struct tcp_session *s)
            (s->conn->tls == NULL || proxy_access_host(r) == PROXY_NEXT);
 }
 
+static bool check_modules(struct tcp_session *s)
+{
+    const struct model_route *merged = s->r.route->merged;
+    struct str detail = {0};
+    if (merged == NULL)
+        return true;
+    (void)!arena_printf(&s->down.arena, &detail,
+                        "the namespace's module %s needs HTTP, so this TCP route is closed",
+                        merged->modules.v[0]);
+    (void)proxy_error_reject(&s->r, PROXY_CODE_POLICY_NEEDS_HTTP, "a module needs HTTP", detail);
+    return false;
+}
+
 /* The request keeps no policies: their other hooks need HTTP. */
 static bool check_policies(struct tcp_session *s)
 {
     struct proxy_request *r = &s->r;
     struct policy *policy = r->route->has_policy ? catalog_route_policy(r->route) : NULL;
     struct str detail = {0};
+    if (!check_modules(s))
+        return false;
     if (policy == NULL)
         return true;
     r->policy = policy;

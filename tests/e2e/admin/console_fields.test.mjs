@@ -220,7 +220,8 @@ for (const [kind, describeKind] of Object.entries(kinds))
         const type = `${kind[0].toUpperCase()}${kind.slice(1)}`;
         const [base, resource] = describeKind();
         // A namespace has the policies of a route, with the same forms. Here, one of them stands for all.
-        const isRepeated = (path) => kind === 'namespace' && /^policies\.(?!cache\.)/.test(path);
+        // Its modules are tested below, because a new namespace has none to list.
+        const isRepeated = (path) => kind === 'namespace' && /^(module|policies\.(?!cache\.))/.test(path);
         const needsKubernetes = (path) => path === 'discover.kubernetes';
         const fields = fieldsOf(schemas[`${type}Input`], schemas[type]).filter(([path]) => !NOT_IN_FORMS.includes(path) && !isRepeated(path) && !needsKubernetes(path));
         const groups = await groupsOf(fields, base, { resource, policies: policyNeeds() }, samples(), async (r) => (await dryRun(kind, r)).error);
@@ -321,4 +322,17 @@ test('a built-in module has a form for its options', { skip }, async () => {
     await page.getByRole('button', { name: 'Remove dgate:webhook' }).click();
     assert.equal(await form('save'), undefined);
     assert.deepEqual(await options(), { other: { a: '' } });
+});
+
+test("a namespace's modules survive an unrelated edit, and can be removed", { skip }, async () => {
+    const options = { format: 'github', secret: 'other' };
+    const stored = async () => (await api('GET', 'namespace/default')).data;
+    await api('PUT', 'namespace/default', { modules: [{ name: 'dgate:webhook', options }] });
+    await form('open', 'namespace/default');
+    await form('fill', [['tags', ['unrelated']]]);
+    assert.equal(await form('save'), undefined);
+    assert.deepEqual((await stored()).moduleOptions, { 'dgate:webhook': options });
+    await form('fill', [['modules']]);
+    assert.equal(await form('save'), undefined);
+    assert.equal((await stored()).modules, undefined);
 });

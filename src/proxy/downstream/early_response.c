@@ -1,0 +1,50 @@
+#include "proxy/downstream/early_response.h"
+
+#include "catalog/catalog_route.h"
+#include "proxy/downstream/proxy_response.h"
+#include "proxy/forward/proxy_headers.h"
+#include "proxy/forward/proxy_upload.h"
+#include "proxy/modules/module_breaker.h"
+#include "proxy/modules/module_canary.h"
+#include "proxy/proxy_error.h"
+
+static enum proxy_action send_now(struct proxy_request *r, uint16_t status,
+                                  const struct http_headers *own, struct str body)
+{
+    struct http_headers all;
+    if (!proxy_headers_local_response(r, own, &all))
+        return proxy_error_out_of_memory(r);
+    return proxy_response_send_local(r, status, &all, (struct str){0}, body);
+}
+
+enum proxy_action early_response_send(struct proxy_request *r, uint16_t status,
+                                      const struct http_headers *headers, struct str body)
+{
+    if (r->route->merged == NULL || r->step != PROXY_EARLY_RESPONSE)
+        return send_now(r, status, headers, body);
+    r->held = arena_alloc(&r->down->arena, sizeof(*r->held));
+    if (r->held == NULL)
+        return proxy_error_out_of_memory(r);
+    *r->held = (struct proxy_held){.status = status, .headers = *headers, .body = body};
+    const enum proxy_action action = proxy_upload_check_length(r);
+    return action == PROXY_NEXT ? proxy_request_jump(r, PROXY_LINK_PROGRAM) : action;
+}
+
+enum proxy_action early_response_release(struct proxy_request *r)
+{
+    const struct proxy_held *held = r->held;
+    const struct http_headers *set = &r->script->response_headers;
+    struct http_headers all = held->headers;
+    for (uint32_t i = 0; i < set->n; i++) {
+        if (http_head_find_name(&held->headers, set->v[i].name) == NULL &&
+            !http_head_add(&all, &r->down->arena, set->v[i].name, set->v[i].value))
+            return proxy_error_out_of_memory(r);
+    }
+    proxy_request_timer_clear(r);
+    r->deciding_policy = held->policy;
+    const enum proxy_action action = send_now(r, held->status, &all, held->body);
+    module_breaker_on_response(r);
+    if (r->canary != NULL)
+        module_canary_on_response(r);
+    return action;
+}
