@@ -126,6 +126,7 @@ interop: deps-interop release ## run third-party conformance suites: h2spec, gRP
 	node tests/interop/step_ca.mjs
 	node tests/interop/packages.mjs
 	node tests/interop/webhooks.mjs
+	node tests/interop/oauth.mjs
 	node tests/interop/mcp.mjs
 	node tests/interop/llm.mjs
 

@@ -23,6 +23,7 @@ import { SERVICES } from './slots.mjs';
 export const PROVIDER_KEY = 'key-of-the-provider';
 export const UPSTREAM_KEY = 'key-of-the-upstream';
 export const SIGNING_KEY = 'key-of-the-signer';
+export const ACCESS_TOKEN = 'token-of-the-gateway';
 export const FIXED = { status: 203, text: 'fixed' };
 
 const policy = (name, settings) => (route, r, world) => {
@@ -36,6 +37,7 @@ const upstreamSaw = (text) => ({ response }) => response.headers['x-seen']?.incl
 const sendJson = (request, value) => Object.assign(request, { method: 'POST', json: value });
 const basic = (user, password) => ({ headers: { authorization: `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` } });
 const bearer = (token) => ({ headers: { authorization: `Bearer ${token}` } });
+const OAUTH_CLIENT = { clientId: 'gateway', clientSecret: 'upstream-key', cacheSeconds: 1 };
 
 export const TARGETS = {
     service: { forwards: true, weight: 6, add: fields((r) => ({ service: service(r) })) },
@@ -117,6 +119,11 @@ export const GUARDS = {
         credential: (caller) => ({ headers: { 'x-auth-token': `token-of-${caller.name}` } }),
         invalid: () => ({ headers: { 'x-auth-token': 'unknown' } }),
     },
+    'dgate:introspection': {
+        add: policy('auth', (r, world) => ({ module: { name: 'dgate:introspection', options: { url: `${world.upstreams.http}/introspect`, audience: 'app', ...OAUTH_CLIENT } } })),
+        credential: (caller) => bearer(`token-of-${caller.name}`),
+        invalid: () => bearer('unknown'),
+    },
     mtls: {
         fits: (slot) => slot.onListeners,
         needsTls: true,
@@ -150,6 +157,14 @@ export const ROUTE_OPTIONS = {
         },
     },
     upstreamModifier: { fits: forwards, add: policy('upstreamModifier', { name: 'sign', options: { key: SIGNING_KEY } }) },
+    'dgate:upstream-auth': {
+        fits: forwards,
+        excludes: ['upstreamModifier'],
+        add: policy('upstreamModifier', (r, world) => ({
+            name: 'dgate:upstream-auth',
+            options: { type: 'client_credentials', service: service(r), header: 'x-access-token', tokenUrl: `${world.upstreams.http}/token`, ...OAUTH_CLIENT },
+        })),
+    },
     mirror: {
         fits: (slot, target) => target.forwards || slot.name === 'llm',
         add: policy('mirror', (r) => ({ targets: [{ service: 'mirror' }, { service: service(r), percent: 50 }] })),

@@ -5,7 +5,7 @@
 // names its caller in X-Guarded to the client, and in X-Who to the upstream unless that is UNNAMED.
 import { posix } from 'node:path';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
-import { FIXED, PROVIDER_KEY, SIGNING_KEY, UPSTREAM_KEY } from './features.mjs';
+import { ACCESS_TOKEN, FIXED, PROVIDER_KEY, SIGNING_KEY, UPSTREAM_KEY } from './features.mjs';
 import { fault } from './ledger.mjs';
 import { content } from './random.mjs';
 import { slotNamed } from './slots.mjs';
@@ -38,6 +38,7 @@ export function checkUpstreamRequest(upstream, { url, headers }) {
     if (route === 'site' && lenientPath(url).includes('/admin/')) broken('another spelling of a path passes its guard');
     if (upstream !== 'provider' && JSON.stringify(headers).includes(PROVIDER_KEY)) broken('the provider key reaches another service');
     if (upstream === 'mirror' && JSON.stringify(headers).includes(UPSTREAM_KEY)) broken('a secret header reaches a mirror');
+    if (['mirror', 'provider'].includes(upstream) && JSON.stringify(headers).includes(ACCESS_TOKEN)) broken('an access token reaches another service');
     const signature = headers['x-signature'];
     if (signature && (upstream === 'mirror' || signature !== `${SIGNING_KEY} ${url}`)) broken('a signature reaches a mirror, or is for another target');
     const session = headers['mcp-session-id'];

@@ -7,6 +7,7 @@ import net from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
+import { ACCESS_TOKEN } from './features.mjs';
 import { checkUpstreamBody, checkUpstreamRequest, senderOf } from './invariants.mjs';
 import { SIZES, content, dribble, ignore, random } from './random.mjs';
 
@@ -77,6 +78,12 @@ export class Upstreams {
         if (file === 'check') {
             const caller = /^token-of-(.+)/.exec(req.headers['x-auth-token'])?.[1];
             return res.writeHead(caller ? 200 : 401, { 'x-checked': caller ?? '' }).end();
+        }
+        if (file === 'token') return res.end(JSON.stringify({ access_token: ACCESS_TOKEN }));
+        if (file === 'introspect') {
+            await received;
+            const sub = /^token=token-of-(\w+)/.exec(Buffer.concat(chunks))?.[1];
+            return res.end(JSON.stringify({ active: sub !== undefined, sub, aud: 'app' }));
         }
         // Node.js misorders early hints on a response that waits in a pipeline.
         if (this.#odds(0.03) && res.socket) res.writeEarlyHints({ link: '</a>; rel=preload' });
