@@ -92,6 +92,7 @@ const FORMATS = {
     8: ['route/default/metered', { summary: 'List the objects', policies: { quota: { name: 'plan', limit: 1000, per: 'month' } } }],
     9: ['route/default/cached', { policies: { cache: { credentialHeaders: ['X-Tenant'] } } }],
     10: ['route/default/secure', { redirectHttps: true }],
+    11: ['route/default/hooks', { modules: ['dgate:webhook'], policies: { upstreamModifier: { name: 'dgate:upstream-auth' } } }],
 };
 for (const format of Object.keys(FORMATS)) {
     test(`a store of format ${format} opens whole`, () => withHome(async (home) => {
