@@ -97,6 +97,8 @@ interface Plan {
     services: string[]; // the spellings of the service's name
     prefix: string;
     id: string; // routes with the same options share tokens
+    secret: string; // the client secret, as last read
+    secretRead: number;
 }
 
 // What a token is requested with.
@@ -122,6 +124,7 @@ const TIMEOUT_SECONDS = 5;
 const CACHE_SECONDS = 300;
 const RENEW_MS = 30000; // before a token expires
 const PAUSE_MS = 1000; // between token requests that do not help
+const SECRET_MS = 1000; // between reads of the client secret, which cost more than the rest of a cached call
 const SUBJECT_MAX = 16384;
 const CACHE_BYTES = 16 << 20;
 const ENTRY_BYTES = 256;
@@ -132,7 +135,7 @@ class Cache {
     readonly #tokens = new Map<string, Token>();
     #free = CACHE_BYTES;
 
-    get({ key, secret }: Grant): Token | undefined {
+    get(key: string, secret: string): Token | undefined {
         const token = this.#tokens.get(key);
         return token?.secret === secret ? token : undefined;
     }
@@ -165,7 +168,8 @@ function planOf(ctx: Context): Plan {
         const own = `${ctx.namespace().name}/`;
         const name = options.service.startsWith(own) ? options.service.slice(own.length) : options.service;
         const prefix = options.prefix ?? (options.header.toLowerCase() === "authorization" ? "Bearer " : "");
-        plan = { services: [name, own + name], prefix, id: sha256(JSON.stringify(Object.entries(options).sort()), "base64").slice(0, 22) };
+        const id = sha256(JSON.stringify(Object.entries(options).sort()), "base64").slice(0, 22);
+        plan = { services: [name, own + name], prefix, id, secret: "", secretRead: -Infinity };
         plans.set(options, plan);
     }
     return plan;
@@ -271,7 +275,7 @@ async function requestToken(grant: Grant): Promise<Token | null> {
         renews: Math.min(expires, asked + lifetime - Math.min(RENEW_MS, lifetime / 4)),
         expires,
         // A service that rejects every token must not cause a token request for each of its requests.
-        keptUntil: cache.get(grant)?.isRejected ? Date.now() + PAUSE_MS : 0,
+        keptUntil: cache.get(key, secret)?.isRejected ? Date.now() + PAUSE_MS : 0,
         isRejected: false,
     };
     cache.set(key, token);
@@ -318,7 +322,8 @@ function attach(request: UpstreamRequest, header: string, prefix: string, token:
 // A cached token needs no promise.
 export function upstreamModifier(ctx: Context, request: UpstreamRequest): Rejection | void | Promise<Rejection | void> {
     const { options } = ctx;
-    const { services, prefix, id } = planOf(ctx);
+    const plan = planOf(ctx);
+    const { services, prefix } = plan;
     if (request.service === null || !services.includes(request.service)) return;
     if (options.type === "secret") {
         const value = secretOf(options.secret).trim();
@@ -331,10 +336,16 @@ export function upstreamModifier(ctx: Context, request: UpstreamRequest): Reject
         if (subject === "" || subject.length > SUBJECT_MAX) return ctx.reject(401, "subject_token_required", "a bearer token is required", { "WWW-Authenticate": "Bearer" });
         request.headers.del("Authorization");
     }
-    const grant: Grant = { options, key: id + subject, secret: secretOf(options.clientSecret), subject };
-    const token = caches[options.type].get(grant);
-    if (token !== undefined && Date.now() < token.renews) return attach(request, options.header, prefix, token);
-    return renew(grant, token).then((fresh) => {
+    const key = plan.id + subject;
+    const now = Date.now();
+    let token = caches[options.type].get(key, plan.secret);
+    if (token === undefined || now >= token.renews || Math.abs(now - plan.secretRead) >= SECRET_MS) {
+        plan.secret = secretOf(options.clientSecret);
+        plan.secretRead = now;
+        token = caches[options.type].get(key, plan.secret);
+    }
+    if (token !== undefined && now < token.renews) return attach(request, options.header, prefix, token);
+    return renew({ options, key, secret: plan.secret, subject }, token).then((fresh) => {
         if (fresh !== null) return attach(request, options.header, prefix, fresh);
         return ctx.reject(401, "subject_token_rejected", "the provider does not exchange the token", { "WWW-Authenticate": 'Bearer error="invalid_token"' });
     });

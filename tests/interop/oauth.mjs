@@ -158,7 +158,7 @@ test('client credentials: a revoked token is replaced, and a rotated secret appl
     await revoke(first.value);
     assert.equal(outcome(await send()), 200);
     await gateway.put('secret', { name: 'rotating', data: 'wrong' });
-    assert.equal(outcome(await send()), '503 upstream_modifier_failed');
+    await until('the token of the old secret is dropped', async () => outcome(await send()) === '503 upstream_modifier_failed');
     assert.equal((await (await routeWith(credentials({ clientId: 'poster', clientAuthentication: 'client_secret_post' })))()).json.owner, 'poster');
 });
 
