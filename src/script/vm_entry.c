@@ -13,7 +13,6 @@
 #include "base/now.h"
 #include "base/time_units.h"
 #include "script/jsc/clock_gettime.h"
-#include "script/jsc/date_cache.h"
 #include "script/jsc/heap_ledger.h"
 #include "script/jsc/jsc_private.h"
 #include "script/jsc/mmap.h"
@@ -30,7 +29,6 @@ enum { RUNTIME_CPU_MS = 1000 };
 enum { BYTES_PER_CPU_LIMIT = 2 * 1024 * 1024 }; /* see vm_entry_allow_for_body() */
 
 static struct script_vm *current;
-static uintptr_t last_realm; /* of the previous entry; it may have been freed */
 
 static bool on_slice(JSContextRef ctx, void *user);
 
@@ -262,8 +260,6 @@ void vm_entry_begin_run(struct vm_entry *e, struct script_run *r)
     e->run = r;
     e->blamed = r;
     e->is_for_request = true;
-    /* Another namespace starts with an empty cache. So does housekeeping, once per second. */
-    date_cache_keep((uintptr_t)e->realm == last_realm);
 }
 
 /* Returns the counter of the CPU time that r's code has used in this entry. */
@@ -416,8 +412,6 @@ enum script_status vm_entry_end(struct vm_entry *e)
     struct script_vm *vm = e->vm;
     assert(vm->entry == e);
     vm->entry = NULL;
-    last_realm = (uintptr_t)e->realm;
-    date_cache_keep(false);
     heap_ledger_select(NULL);
     loop_invalidate_clock(vm->loop);
     end_budget(e);

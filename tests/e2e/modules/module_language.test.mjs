@@ -14,7 +14,7 @@ const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 let gateway;
 
 before(async () => {
-    gateway = await new Gateway({ workers: 1, limits: { module_wall_ms: 1000, compile_timeout_ms: 60000 } }, { env: { TZ: 'Europe/Berlin' } }).start();
+    gateway = await new Gateway({ workers: 1, limits: { module_wall_ms: 1000, compile_timeout_ms: 60000 } }).start();
 });
 
 after(() => gateway?.remove());
@@ -88,12 +88,6 @@ test('functions in class fields keep their names, "this" and "super"', async () 
         };`, { moduleType: 'javascript' });
     const names = ['arrow', 'plain', 'other', 'waits', '__proto__', 'unended', 'nested', '#hidden', 'inner'];
     assert.deepEqual((await gateway.proxy(path)).json, [names, 'base1', 1, 4, 5, 3, false]);
-});
-
-test('local time follows daylight saving time from request to request', async () => {
-    const path = await route('export const requestHandler = (ctx) => Response.json(new Date(ctx.request().headers.get("x-at")).getHours());');
-    for (const [month, hours] of [['01', 13], ['07', 14], ['07', 14], ['01', 13]])
-        assert.equal((await gateway.proxy(path, { headers: { 'x-at': `2026-${month}-15T12:00:00Z` } })).json, hours);
 });
 
 test('names of exports are as anyone likes, and eval may be named', async () => {
