@@ -20,6 +20,13 @@ export function isLocalUrl(url: string): boolean {
     return /^(?:data|blob):/.test(url);
 }
 
+// Checks fetch()'s option rawTarget.
+export function requireRawTarget(target: unknown, url: string): string {
+    if (isLocalUrl(url) || typeof target !== "string" || !/^\/[!"$-~]*$/.test(target))
+        throw new TypeError('rawTarget needs an http or https URL, must start with "/", and may have only visible ASCII characters except "#"');
+    return target;
+}
+
 let last = "";
 
 export function fetchUrl(text: string, mayBeLocal = false): string {

@@ -24,6 +24,7 @@ export const enum Text {
     Caller,
     Certificate,
     UrlPath, // write only: like RawPath, but stripPath applies to it
+    Target,
 }
 
 export const enum Num {

@@ -73,6 +73,10 @@ export class Request {
         host.setText(this.#handle, Text.RawPath, encodePath(String(path)));
     }
 
+    get target(): string {
+        return host.text(this.#handle, Text.Target);
+    }
+
     get service(): string {
         return host.serviceName(this.#handle);
     }

@@ -85,6 +85,8 @@ interface DGateRequest {
     path: string;
     /** The absolute URL with the query, as in new Request(ctx.request().url, ctx.request()). */
     readonly url: string;
+    /** The encoded path and query as they are forwarded, before stripPath and rewrites. */
+    readonly target: string;
     /** The host and port that the client requested. */
     readonly host: string;
     /** "HTTP/1.1". */
@@ -543,7 +545,7 @@ interface DGateOutcome {
     };
 }
 
-interface DGateFetchRouteOptions extends Omit<DGateFetchOptions, "redirect" | "redirects"> {
+interface DGateFetchRouteOptions extends Omit<DGateFetchOptions, "redirect" | "redirects" | "rawTarget"> {
     /** Redirects are never followed. The default is "manual". */
     redirect?: "manual" | "error";
     /** The name of the route that must match. Otherwise the response is 404. */
@@ -789,6 +791,8 @@ interface DGateFetchOptions extends Omit<DGateRequestInit, "body"> {
     /** A plain object is sent as JSON, URLSearchParams as a form. A stream is buffered first. */
     body?: DGateBodyInit | Record<string, unknown>;
     redirects?: "follow" | "error" | "manual";
+    /** Replaces the URL's path and query, and is sent without normalization. */
+    rawTarget?: string;
 }
 
 interface DGateResponseInit {

@@ -354,6 +354,8 @@ struct script_exchange {
     bool allow_encoded_backslash;
     struct str query;   /* without "?" */
     bool query_written; /* a module set the query */
+
+    struct str raw_path; /* as received, on a route with rawPath; otherwise empty */
     struct str host;
     bool secure;            /* the client uses HTTPS */
     struct str certificate; /* mTLS client certificate (DER); empty: none */

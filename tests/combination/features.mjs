@@ -179,6 +179,25 @@ export const ROUTE_OPTIONS = {
         acted: hasHeader('last-modified'),
     },
     validate: { add: policy('validate', { query: { type: 'object' }, body: { type: 'object' }, bodyOptional: true, otherTypes: ['text/*'] }) },
+    'dgate:aws-sigv4': {
+        rare: true,
+        fits: (slot, target) => target.forwards && slot.target === undefined,
+        excludes: ['upstreamModifier', 'dgate:upstream-auth'],
+        add: policy('upstreamModifier', (r) => ({
+            name: 'dgate:aws-sigv4',
+            options: { service: service(r), signingName: 's3', region: 'r', secret: 'aws', unsignedPayload: r.odds(0.5) },
+        })),
+    },
+    'dgate:transform': {
+        rare: true,
+        fits: (slot, target) => target.forwards && slot.target === undefined,
+        add: (route) => route.modules.unshift({ name: 'dgate:transform', options: { request: { remove: ['absent'], otherTypes: ['*/*'] }, response: { remove: ['absent'] } } }),
+    },
+    'dgate:waf': {
+        rare: true,
+        fits: (slot, target) => target.forwards && slot.target === undefined,
+        add: (route, r, world) => route.modules.unshift({ name: 'dgate:waf', options: { url: world.upstreams.collector, otherBodies: 'skip', timeoutMs: 25000, inspectBody: r.odds(0.5) } }),
+    },
     'dgate:webhook': {
         rare: true,
         fits: (slot, target) => target.forwards && slot.target === undefined,

@@ -39,6 +39,7 @@ export function checkUpstreamRequest(upstream, { url, headers }) {
     if (upstream !== 'provider' && JSON.stringify(headers).includes(PROVIDER_KEY)) broken('the provider key reaches another service');
     if (upstream === 'mirror' && JSON.stringify(headers).includes(UPSTREAM_KEY)) broken('a secret header reaches a mirror');
     if (['mirror', 'provider'].includes(upstream) && JSON.stringify(headers).includes(ACCESS_TOKEN)) broken('an access token reaches another service');
+    if (upstream === 'mirror' && headers['x-amz-date']) broken('an AWS signature reaches a mirror');
     const signature = headers['x-signature'];
     if (signature && (upstream === 'mirror' || signature !== `${SIGNING_KEY} ${url}`)) broken('a signature reaches a mirror, or is for another target');
     const session = headers['mcp-session-id'];

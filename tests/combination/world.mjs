@@ -101,6 +101,7 @@ export class World {
         await this.put('domain/team/team', { patterns: ['team.test'] });
         await this.put('collection/callers', { visibility: 'private' });
         await this.put('secret/provider-key', { data: PROVIDER_KEY });
+        await this.put('secret/aws', { data: 'id:key' });
         await this.put('secret/upstream-key', { data: UPSTREAM_KEY });
         for (const name of ['provider', 'mirror']) await this.put(`service/${name}`, { urls: [this.upstreams[name]], failTimeout: '300ms' });
         for (const name of SERVICES) await this.putService(r, name, []);

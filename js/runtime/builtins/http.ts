@@ -4,7 +4,7 @@ import { resume } from "../async_context";
 import { jsonText, requireBytes } from "../body";
 import { addWaiting, currentContext, currentRequest, removeWaiting, requireCurrent, requireOwner } from "../current";
 import { fetchHook } from "../fetch_hook";
-import { fetchUrl, isLocalUrl } from "../fetch_url";
+import { fetchUrl, isLocalUrl, requireRawTarget } from "../fetch_url";
 import { addMissing, Headers, type HeadersInit } from "../fields";
 import { dropOverriddenSpellings } from "../header_spellings";
 import { host, Redirect, type Bytes } from "../host";
@@ -31,6 +31,7 @@ export interface FetchOptions {
     redirects?: string; // DGate 1's spelling
     signal?: Signal | null;
     duplex?: string;
+    rawTarget?: unknown;
 }
 
 const REDIRECTS: Record<string, Redirect | undefined> = {
@@ -48,6 +49,7 @@ export interface Call {
     body: Bytes | Content | Stream;
     signal: Signal | null;
     owner: number; // the request whose Request it was made from; 0: none
+    rawTarget?: string;
     routeOf?: number; // for ctx.fetchRoute(): the request whose routes serve it
 }
 
@@ -93,6 +95,10 @@ function unlessAborted<T>(answered: Promise<T>, signal: Signal): Promise<T> {
     });
 }
 
+function sentUrl({ url, rawTarget }: Call): string {
+    return rawTarget === undefined ? url : url.slice(0, url.indexOf("/", "https://".length)) + rawTarget;
+}
+
 // Begins it; the promise fails when the signal is aborted first, and the body that comes later with it.
 function start(call: Call, body: Bytes | undefined, upload?: Upload): Promise<Response> {
     const handle = requireCurrent("fetch()");
@@ -103,7 +109,7 @@ function start(call: Call, body: Bytes | undefined, upload?: Upload): Promise<Re
     const owner = isTracked && !isTopLevel ? handle : 0;
     const isRoute = call.routeOf !== undefined;
     if (call.routeOf !== undefined) requireOwner(call.routeOf, "the ctx");
-    const faked = isRoute ? undefined : fetchHook.fake?.(call.url, call.method, [...call.headers].flat(), body);
+    const faked = isRoute ? undefined : fetchHook.fake?.(sentUrl(call), call.method, [...call.headers].flat(), body);
     if (faked !== undefined) {
         const answered = faked.then(
             (a) => ofAnswer(handle, owner, call.method, [`${a.status} 0 0 ${call.url}\n\n${a.headers.flat().join("\n")}`, a.body]).response,
@@ -111,6 +117,7 @@ function start(call: Call, body: Bytes | undefined, upload?: Upload): Promise<Re
         return signal === null ? answered : unlessAborted(answered, signal);
     }
     let head = `${call.method}\n${call.url}`;
+    if (call.rawTarget !== undefined) head += ` ${call.rawTarget}`;
     call.headers.forEach((value, name) => (head += `\n${name}\n${value}`));
     return new Promise((resolve, reject) => {
         let abortBody: ((reason: unknown) => void) | undefined;
@@ -178,10 +185,12 @@ export function send(call: Call): Promise<Response> {
 export function fetch(input?: unknown, options?: FetchOptions | null): Promise<Response> {
     try {
         const { service } = fetchHook;
-        const passed = service?.asIs(input, options);
+        const rawTarget = options?.rawTarget;
+        const passed = rawTarget === undefined ? service?.asIs(input, options) : undefined;
         if (passed !== undefined) return passed;
         const call = describeCall(input, options ?? {});
         throwIfAborted(call.signal);
+        if (rawTarget !== undefined) return send({ ...call, rawTarget: requireRawTarget(rawTarget, call.url) });
         if (isLocalUrl(call.url)) return Promise.resolve(locals().fetchLocally(call.url, call.method, call.headers));
         return service?.ask(call) ?? send(call);
     } catch (error) {

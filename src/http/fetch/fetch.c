@@ -583,7 +583,9 @@ enum err_code fetch_start(struct fetch *f, const struct fetch_request *request, 
                            STR_ARG(request->method));
     }
     f->request = *request;
-    const enum err_code rc = fetch_url_parse(&f->arena, request->url, &f->url, e);
+    enum err_code rc = fetch_url_parse(&f->arena, request->url, &f->url, e);
+    if (rc == ERR_OK && request->raw_target.len > 0)
+        rc = fetch_url_set_target(&f->arena, &f->url, request->raw_target, e);
     if (rc != ERR_OK)
         return rc;
     if (!add_default(f, STR("User-Agent"), STR("DGate-Client/1.0")) ||

@@ -49,6 +49,7 @@ struct fetch_request {
     struct http_client *client; /* replaces the pool's connections; borrowed; may be NULL */
     struct str ca_pem;          /* replaces the system's CA bundle; may be empty */
     bool forbids_downgrade;     /* a redirect from https to http fails */
+    struct str raw_target;      /* replaces the URL's path and query, unchanged; may be empty */
 };
 
 /* The final response head; valid during the event. */

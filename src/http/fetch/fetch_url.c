@@ -227,6 +227,26 @@ enum err_code fetch_url_parse(struct arena *a, struct str text, struct fetch_url
     return compose(a, &u, secure, ret, e);
 }
 
+enum err_code fetch_url_set_target(struct arena *a, struct fetch_url *url, struct str target,
+                                   struct err *e)
+{
+    bool is_valid = str_starts(target, STR("/"));
+    for (size_t i = 0; is_valid && i < target.len; i++) {
+        const unsigned char c = (unsigned char)target.p[i];
+        is_valid = c > ' ' && c < 0x7f && c != '#';
+    }
+    if (!is_valid)
+        return err_set(e, ERR_INVALID, "the target is not an encoded path and query");
+    const struct str origin = str_slice(url->text, 0, url->text.len - url->target.len);
+    char *text = arena_alloc(a, origin.len + target.len);
+    if (text == NULL)
+        return err_set(e, ERR_TOO_LARGE, "the URL is too long");
+    (void)put(put(text, origin), target);
+    url->text = (struct str){text, origin.len + target.len};
+    url->target = str_skip(url->text, origin.len);
+    return ERR_OK;
+}
+
 /* Returns true if s starts with scheme ":". */
 static bool has_scheme(struct str s)
 {

@@ -21,6 +21,10 @@ struct fetch_url {
 enum err_code fetch_url_parse(struct arena *a, struct str text, struct fetch_url *ret,
                               struct err *e) __attribute__((warn_unused_result));
 
+/* Replaces the path and query with target, which is not normalized. */
+enum err_code fetch_url_set_target(struct arena *a, struct fetch_url *url, struct str target,
+                                   struct err *e) __attribute__((warn_unused_result));
+
 /* Resolves a reference, such as a Location header, against base (RFC 3986 section 5.2). */
 enum err_code fetch_url_resolve(struct arena *a, const struct fetch_url *base, struct str reference,
                                 struct fetch_url *ret, struct err *e)

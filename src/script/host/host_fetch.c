@@ -252,7 +252,10 @@ static bool parse_head(JSContextRef ctx, JSValueRef v, struct arena *a, struct f
     if (!jsvalue_take_header(ctx, v, a, REQUEST_BYTES_MAX, &rest))
         return false;
     q->method = next_line(&rest);
-    q->url = next_line(&rest);
+    const struct str line = next_line(&rest); /* the URL, then optionally a space and rawTarget */
+    q->url = str_slice(line, 0, str_index(line, ' ', 0));
+    if (q->url.len < line.len)
+        q->raw_target = str_skip(line, q->url.len + 1);
     while (rest.len > 0) {
         const struct str name = next_line(&rest);
         const struct str value = next_line(&rest);

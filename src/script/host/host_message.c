@@ -61,6 +61,7 @@ static struct str text_of(const struct script_exchange *x, enum host_message_tex
         return x->upstream_query;
     case HOST_MESSAGE_URL: /* built from several parts, like the next one */
     case HOST_MESSAGE_CERTIFICATE:
+    case HOST_MESSAGE_TARGET:
     case HOST_MESSAGE_URL_PATH:
     default:
         return (struct str){NULL, 0};
@@ -77,6 +78,34 @@ static JSValueRef url(JSContextRef ctx, const struct script_exchange *x)
                       buf_add(&b, x->path) && (x->query.len == 0 || buf_add(&b, STR("?"))) &&
                       buf_add(&b, x->query);
     const JSValueRef v = jsvalue_text(ctx, fits ? buf_str(&b) : STR(""));
+    buf_finish(&b);
+    return v;
+}
+
+/* Encodes only the bytes that a request line cannot have. */
+static bool add_target_part(struct buf *b, struct str s)
+{
+    static const char digits[] = "0123456789ABCDEF";
+    bool ok = true;
+    for (size_t i = 0; ok && i < s.len; i++) {
+        const unsigned char c = (unsigned char)s.p[i];
+        const char escape[] = {'%', digits[c >> 4], digits[c & 15]};
+        const bool is_plain = c > ' ' && c < 0x7F && c != '#';
+        ok = buf_add(b, is_plain ? str_slice(s, i, i + 1) : (struct str){escape, sizeof(escape)});
+    }
+    return ok;
+}
+
+/* Returns the path and query as they are forwarded, before stripPath and rewrites. */
+static JSValueRef target(JSContextRef ctx, const struct script_exchange *x, JSValueRef *exception)
+{
+    struct buf b;
+    buf_init(&b, PATH_MAX_BYTES);
+    const bool fits =
+        add_target_part(&b, x->raw_path.len > 0 && !x->path_written ? x->raw_path : x->path) &&
+        (x->query.len == 0 || buf_add(&b, STR("?"))) && add_target_part(&b, x->query);
+    const JSValueRef v = fits ? jsvalue_text(ctx, buf_str(&b))
+                              : jsvalue_throw(ctx, exception, "the target is too long");
     buf_finish(&b);
     return v;
 }
@@ -106,6 +135,8 @@ static JSValueRef text(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
         return decoded_path(ctx, r->x->path);
     if (what == HOST_MESSAGE_URL)
         return url(ctx, r->x);
+    if (what == HOST_MESSAGE_TARGET)
+        return target(ctx, r->x, exception);
     if (what == HOST_MESSAGE_CERTIFICATE)
         return certificate(ctx, r->x->certificate);
     return jsvalue_text(ctx, text_of(r->x, (enum host_message_text)what));

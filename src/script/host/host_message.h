@@ -22,6 +22,7 @@ enum host_message_text {
     HOST_MESSAGE_CALLER,
     HOST_MESSAGE_CERTIFICATE,
     HOST_MESSAGE_URL_PATH, /* write only: like the raw path, but stripPath applies to it */
+    HOST_MESSAGE_TARGET,
 };
 
 enum host_message_number {

@@ -1,0 +1,78 @@
+import { describe, expect, it, route, type AnswerInit, type TestResponse } from "dgate/test";
+import * as transform from "./transform";
+
+const JSON_TYPE = { "Content-Type": "application/json" };
+const outcome = (response: TestResponse): string => (response.status === 200 ? response.text() : `${response.status} ${(response.json() as { code: string }).code}`);
+
+// Returns a function that posts a body, and gives what the upstream got or the error.
+function sender(request: object): (body: string | Uint8Array, headers?: Record<string, string>) => Promise<string> {
+    const api = route({ module: transform, options: { request } }, { upstream: (got) => ({ body: got.bytes }) });
+    return async (body, headers = JSON_TYPE) => outcome(await api.post("/", body, { headers }));
+}
+
+describe("edits", () => {
+    it("keep the text of other values, and the order", async () => {
+        const rest = String.raw`"id":9223372036854775807,"2":1.10,"1":[1e400, -0],"s":"\\\",:}\\","__proto__":{ }`;
+        expect(await sender({ remove: ["a"] })(` { "a" : {"b":"]"} ,${rest}}\n`)).toBe(`{${rest}}`);
+    });
+
+    it("remove, rename, set and add, in that order", async () => {
+        const send = sender({ remove: ["a"], rename: { b: "a", absent: "c" }, set: { c: null, "n.m": [1] }, add: { a: 0, d: "é" } });
+        expect(await send('{"a":1,"b":18446744073709551615,"c":3}')).toBe('{"a":18446744073709551615,"c":null,"n":{"m":[1]},"d":"é"}');
+        expect(await send("{}")).toBe('{"c":null,"n":{"m":[1]},"a":0,"d":"é"}');
+        expect(await sender({ rename: { a: "b" } })('{"b":1,"a":2,"a":3}')).toBe('{"b":3}');
+    });
+
+    it("follow arrays, wildcards and escapes", async () => {
+        const send = sender({ remove: ["items.cost", "users.*.key", "a\\.b", "\\*"], add: { "none.*.x": 1 } });
+        expect(await send('[{"items":[{"cost":1,"n":2},[{"cost":1}],3]},{"users":{"x":{"key":1},"y":null}},{"a.b":1,"*":2,"a":{"b":3}}]')).toBe(
+            '[{"items":[{"n":2},[{}],3]},{"users":{"x":{},"y":null}},{"a":{"b":3}}]',
+        );
+    });
+});
+
+describe("a request", () => {
+    const send = sender({ remove: ["user.isAdmin"], otherTypes: ["image/*"] });
+
+    it("loses every spelling of a field", async () => {
+        expect(await send(String.raw`{"user":{"isAdmin":1,"is\u0041dmin":1},"USER":{"iſadmin":1}}`)).toBe('{"user":{},"USER":{}}');
+    });
+
+    it("is rejected if it cannot be parsed", async () => {
+        for (const body of ['{"user":{"isAdmin":1},}', "{}{}", new Uint8Array([0x22, 0xff, 0x22]), "[".repeat(40) + "]".repeat(40)])
+            expect(await send(body)).toBe("400 transform_request_invalid");
+        for (const type of ["text/plain", "application/json; charset=utf-7", "image/png, application/json"])
+            expect(await send("{}", { "Content-Type": type })).toBe("415 transform_unsupported_type");
+        expect(await send("{}", { ...JSON_TYPE, "Content-Encoding": "gzip" })).toBe("415 transform_unsupported_type");
+    });
+
+    it("passes if it is empty or has a listed type", async () => {
+        expect(await send("")).toBe("");
+        expect(await send("png", { "Content-Type": "image/png" })).toBe("png");
+        expect(await send("{ }", { "Content-Type": 'application/merge-patch+JSON; charset="UTF-8"' })).toBe("{}");
+    });
+});
+
+describe("a response", () => {
+    async function receive(upstream: AnswerInit, more: object = {}): Promise<string> {
+        const api = route({ module: transform, options: { response: { remove: ["key"], ...more } } }, { upstream: { headers: JSON_TYPE, ...upstream } });
+        const response = await api.get("/", { headers: { Range: "bytes=7-9" } });
+        expect(api.forwarded[0]?.headers.has("Range")).toBe(false);
+        return outcome(response);
+    }
+
+    it("loses the exact name", async () => {
+        expect(await receive({ body: '{"key":1,"Key":9007199254740993}' })).toBe('{"Key":9007199254740993}');
+    });
+
+    it("is withheld if it cannot be parsed", async () => {
+        expect(await receive({ body: '{"key":1' })).toBe("502 transform_response_invalid");
+        expect(await receive({ status: 206, body: '"a"' })).toBe("502 transform_response_invalid");
+    });
+
+    it("passes with another type, unless the list excludes it", async () => {
+        const text = { headers: { "Content-Type": "text/plain" }, body: '{"key":1}' };
+        expect(await receive(text)).toBe(text.body);
+        expect(await receive(text, { otherTypes: [] })).toBe("502 transform_response_invalid");
+    });
+});
