@@ -13,8 +13,8 @@ static bool runs(const struct model_route *r, const char *name)
 static json_t *options_of(const struct model_namespace *ns, const struct model_route *r,
                           const char *name)
 {
-    return json_object_get(
-        model_strings_has(&r->modules, name) ? r->module_options : ns->module_options, name);
+    json_t *own = json_object_get(r->module_options, name);
+    return own != NULL ? own : json_object_get(ns->module_options, name);
 }
 
 const char *namespace_modules_first(const struct model_namespace *ns, const struct model_route *r)

@@ -1,5 +1,6 @@
 /* Namespace modules: they run on each route of the namespace, before its own, unless the route has
- * them in skipModules. One that the route also lists runs once, with the route's options. */
+ * them in skipModules. One that the route also lists runs once, with the route's options if it has
+ * any. */
 #ifndef MODEL_NAMESPACE_MODULES_H
 #define MODEL_NAMESPACE_MODULES_H
 

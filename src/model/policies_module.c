@@ -45,7 +45,12 @@ enum err_code policies_module_check(const struct model_module *m, const char *ha
         policies_rules_contains(exports, STR("default")) ||
         policies_rules_contains(exports, STR("*")))
         return ERR_OK;
-    return err_set(e, ERR_INVALID, "module %s does not export %s", m->name, handler);
+    const char *place =
+        policies_rules_contains(exports, STR("authenticate"))       ? "policies.auth.module"
+        : policies_rules_contains(exports, STR("upstreamModifier")) ? "policies.upstreamModifier"
+                                                                    : "modules";
+    return err_set(e, ERR_INVALID, "module %s does not export %s; it belongs in %s", m->name,
+                   handler, place);
 }
 
 struct walk {

@@ -244,6 +244,12 @@ static const char *why_uncalled(const struct change_module *m, bool has_service)
         CHANGE_REQUEST_HANDLER | CHANGE_REQUEST_MODIFIER | CHANGE_FETCH_UPSTREAM | CHANGE_PROGRAM;
     if (!m->knows_functions)
         return NULL;
+    if (m->functions == 0 && contains(&m->exports, "authenticate"))
+        return "exports authenticate, which is not called in modules: use policies.auth.module";
+    if (m->functions == 0 && contains(&m->exports, "upstreamModifier")) {
+        return "exports upstreamModifier, which is not called in modules: use "
+               "policies.upstreamModifier";
+    }
     if (m->functions == 0) {
         return "has none of the functions that DGate calls, and no other module of the route "
                "imports it";
@@ -272,7 +278,11 @@ static void check_functions(const struct chain *c, size_t index)
         report_module(c, index, is_certain ? CHANGE_CHAIN_ERROR_IF_NEW : CHANGE_CHAIN_WARNING,
                       m->unusable);
     } else if ((uncalled != NULL || m->doubtful != NULL) && !may_be_library(c, index)) {
-        report_module(c, index, CHANGE_CHAIN_WARNING, uncalled != NULL ? uncalled : m->doubtful);
+        /* Earlier releases have no exported schemas, so these modules can be rejected. */
+        const bool is_misplaced =
+            uncalled != NULL && m->functions == 0 && m->options_schema != NULL;
+        report_module(c, index, is_misplaced ? CHANGE_CHAIN_ERROR_IF_NEW : CHANGE_CHAIN_WARNING,
+                      uncalled != NULL ? uncalled : m->doubtful);
     }
 }
 

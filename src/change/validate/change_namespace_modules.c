@@ -37,8 +37,9 @@ static void report_in_namespace(void *user, size_t index, size_t other,
 {
     const struct check *c = user;
     char message[CHANGE_CHAIN_TEXT_MAX];
-    (void)index;
-    if (level == CHANGE_CHAIN_WARNING && index == other)
+    const struct change_module *m = c->all.facts[index];
+    const bool never_runs = m != NULL && m->knows_functions && m->functions == 0;
+    if (level == CHANGE_CHAIN_WARNING && index == other && !never_runs)
         return;
     (void)snprintf(message, sizeof(message), "modules of namespace %s: %s", c->ns->name,
                    change_chain_problem_of(c->all.route, text));
@@ -159,6 +160,16 @@ static const struct change_part *find_cause(const struct change_part *parts, siz
     return module;
 }
 
+static bool puts_skipping_route(const struct change_part *parts, size_t n, struct str ns)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (change_part_is(&parts[i], CHANGE_PUT, MODEL_ROUTE) && str_eq(parts[i].ref.ns, ns) &&
+            parts[i].resource->route.skip_modules.n > 0)
+            return true;
+    }
+    return false;
+}
+
 static void check_namespace(struct check *c)
 {
     static char any[] = "*";
@@ -194,7 +205,7 @@ void change_namespace_modules_check(struct change_view *v, struct validation_cac
     /* The text search saves decoding the namespace for each write. */
     const bool may_have_modules = part != NULL ? part->resource->namespace.modules.n > 0
                                                : str_contains(value, STR("\"modules\":"));
-    if (!may_have_modules)
+    if (!may_have_modules && !puts_skipping_route(parts, n, ns))
         return;
     struct model_resource *stored = NULL;
     const struct model_resource *r = change_view_find(v, &ref, &stored);

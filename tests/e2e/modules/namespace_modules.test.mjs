@@ -75,6 +75,34 @@ test('a route skips one or gives it other options, and no other spelling of a pa
     assert.deepEqual((await gateway.proxy('/other', { headers: { 'X-Pass': 'b' } })).json, ['guard0', 'own']);
     assert.match((await put('route', route('skips', { service: 'echo', skipModules: ['gaurd'] }))).text, /gaurd is not in the modules/);
     assert.deepEqual(await statuses('/skips'), [403, 200]);
+    await setModules([]);
+    assert.match((await put('route', route('skips', { service: 'echo', skipModules: ['typo'] }))).text, /typo is not in the modules/);
+});
+
+test('a route that lists one without options gets those of the namespace', async () => {
+    await gateway.module('lax', GUARD);
+    await setModules([{ name: 'lax', options: { pass: 'a' } }]);
+    await gateway.put('route', route('bare', { service: 'echo', modules: ['lax'] }));
+    assert.deepEqual(await statuses('/bare'), [403, 200]);
+});
+
+test('a module for a policy is rejected in modules, with the right field', async () => {
+    await gateway.put('secret', { name: 'key', data: 'k' });
+    const source = 'export const authenticate = () => null;';
+    await gateway.module('copy', `export const optionsSchema = { $schema: "dgate:options", type: "object" }; ${source}`);
+    for (const [name, options, field] of [
+        ['dgate:introspection', { url: 'http://127.0.0.1:1', clientId: 'c', clientSecret: 'key', audience: 'a' }, 'use policies.auth.module'],
+        ['dgate:upstream-auth', { type: 'secret', service: 'echo', secret: 'key' }, 'use policies.upstreamModifier'],
+        ['copy', {}, 'use policies.auth.module'],
+    ]) {
+        const modules = [{ name, options }];
+        assertError(await put('namespace', { name: 'default', modules }), invalid('modules', 'invalid_value', field));
+        assertError(await put('route', route('misplaced', { service: 'echo', modules })), invalid('modules[0]', 'invalid_value', field));
+    }
+    const policies = { auth: { module: { name: 'dgate:webhook', options: { format: 'github', secret: 'key' } } } };
+    assertError(await put('route', route('misplaced', { service: 'echo', policies })), invalid('policies.auth.module.name', 'invalid_value', 'belongs in modules'));
+    await gateway.module('plain', source);
+    assert.match((await put('namespace', { name: 'default', modules: ['plain'] })).json.warnings.join(), /use policies.auth.module/);
 });
 
 test('a write that omits them keeps them, with their options', async () => {
