@@ -266,19 +266,93 @@ static bool headers_replaced(struct check *c)
 
 /* --- a guard does not run, or admits everyone --- */
 
-static bool auth_skipped(struct check *c)
+/* Finds a response that comes before the guard in field. */
+static bool responds_early(struct check *c, const char *field)
 {
     const json_t *respond = in_effect(c->scope, c->route, "respond");
-    if (!json_is_object(own(c, "auth")) || json_is_true(own(c, "auth.optional")))
-        return false;
     if (respond != NULL && !json_is_true(json_object_get(respond, "afterValidation")) &&
         json_integer_value(json_object_get(respond, "status")) < 400) {
         return found(
-            c, "policies.auth",
+            c, field,
             "respond runs first, so anyone gets its response; set respond.afterValidation");
     }
     return own(c, "redirect.to") != NULL &&
-           found(c, "policies.auth", "redirect runs first, so anyone sees its target");
+           found(c, field, "redirect runs first, so anyone sees its target");
+}
+
+/* Returns true if the route lists the module, and it does not also run as one of the namespace. */
+static bool is_own_module(const struct check *c, const char *name)
+{
+    return model_strings_has(&c->route->modules, name) &&
+           (!model_strings_has(&c->scope->modules, name) ||
+            model_strings_has(&c->route->skip_modules, name));
+}
+
+static bool auth_skipped(struct check *c)
+{
+    if (json_is_object(own(c, "auth")) && !json_is_true(own(c, "auth.optional")))
+        return responds_early(c, "policies.auth");
+    return (is_own_module(c, "dgate:webhook") || is_own_module(c, "dgate:waf")) &&
+           responds_early(c, "modules");
+}
+
+static bool exchanges_tokens(const struct check *c)
+{
+    const json_t *options = in_effect(c->scope, c->route, "upstreamModifier.options");
+    return str_eq(json_text_member(options, "type"), STR("token_exchange"));
+}
+
+static bool cache_shared(struct check *c)
+{
+    const json_t *cache = in_effect(c->scope, c->route, "cache");
+    return json_is_false(json_object_get(cache, "perCaller")) && exchanges_tokens(c) &&
+           found(c, "policies.cache.perCaller",
+                 "callers get the responses to each other's exchanged tokens; remove it");
+}
+
+struct service_search {
+    const char *ns;
+    struct str wanted;
+    bool is_found;
+};
+
+static struct str without_namespace(const char *ns, struct str service)
+{
+    const bool is_own =
+        str_starts(service, str_of(ns)) && str_starts(str_skip(service, strlen(ns)), STR("/"));
+    return is_own ? str_skip(service, strlen(ns) + 1) : service;
+}
+
+static void compare_service(void *user, enum model_kind kind, const char *name, const char *path)
+{
+    struct service_search *s = user;
+    (void)path;
+    s->is_found |=
+        kind == MODEL_SERVICE && str_eq(without_namespace(s->ns, str_of(name)), s->wanted);
+}
+
+static bool credential_unused(struct check *c)
+{
+    const struct model_route *route = c->route;
+    const struct str service = json_text_str(own(c, "upstreamModifier.options.service"));
+    if (!str_starts(json_text_str(own(c, "upstreamModifier.name")), STR("dgate:")))
+        return false;
+    const bool removes_token =
+        in_effect(c->scope, route, "llm") != NULL ||
+        (in_effect(c->scope, route, "mcp") != NULL && in_effect(c->scope, route, "auth") != NULL);
+    if (removes_token && exchanges_tokens(c)) {
+        return found(c, "policies.upstreamModifier",
+                     "llm and mcp remove the client's token before token_exchange, so requests get "
+                     "401; use client_credentials");
+    }
+    struct service_search s = {.ns = route->ns, .wanted = without_namespace(route->ns, service)};
+    backends_each_service(route, compare_service, &s);
+    policies_each_reference(route->policies, compare_service, &s);
+    policies_each_reference(c->scope->policies, compare_service, &s);
+    return service.len > 0 && !s.is_found &&
+           found(c, "policies.upstreamModifier.options.service",
+                 "the route does not use service %.*s, so its requests are sent unchanged",
+                 STR_ARG(service));
 }
 
 static bool split_skips_backend(struct check *c)
@@ -579,6 +653,8 @@ static const struct gap {
     GAP(identity_header_passed, OF_ROUTE, GUARD_GAPS_NAMESPACE),
     GAP(headers_replaced, OF_ROUTE, GUARD_GAPS_NAMESPACE),
     GAP(auth_skipped, OF_ROUTE, GUARD_GAPS_NAMESPACE),
+    GAP(cache_shared, OF_ROUTE, GUARD_GAPS_NAMESPACE),
+    GAP(credential_unused, OF_ROUTE, GUARD_GAPS_NAMESPACE),
     GAP(split_skips_backend, OF_ROUTE, GUARD_GAPS_NAMESPACE),
     GAP(groups_optional, OF_ROUTE | OF_NAMESPACE, 0),
     GAP(public_issuer, OF_ROUTE | OF_NAMESPACE, 0),

@@ -21,6 +21,7 @@ typedef void (*guard_gaps_fn)(void *user, const char *field, const char *text);
 /* The surroundings of the resources of one namespace. Zero it first. */
 struct guard_gaps_scope {
     const json_t *policies;               /* of the namespace; borrowed; may be NULL */
+    struct model_strings modules;         /* likewise; may be empty */
     char mtls_domain[MODEL_NAME_MAX + 1]; /* one that requires a client certificate, or "" */
     char open_domain[MODEL_NAME_MAX + 1]; /* one that does not, or "" */
     struct route_fallbacks routes;        /* the owner finishes it */

@@ -46,7 +46,8 @@ void gap_checks_namespace(struct store_read *read, const struct model_resource *
                           struct model_resource *const *routes, size_t n, struct findings *f)
 {
     struct job j = {.read = read, .findings = f, .subject = model_ref_of(ns)};
-    struct guard_gaps_scope scope = {.policies = ns->namespace.policies};
+    struct guard_gaps_scope scope = {.policies = ns->namespace.policies,
+                                     .modules = ns->namespace.modules};
     const struct str name = j.subject.name;
     guard_gaps_check_resource(ns, report, &j);
     node_gather_each_in(read, MODEL_SERVICE, name, on_service, &j);

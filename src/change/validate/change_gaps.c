@@ -6,7 +6,6 @@
 
 #include "change/guard_gaps.h"
 #include "change/validate/change_check.h"
-#include "change/validate/change_policies.h"
 #include "change/validate/validation_cache.h"
 #include "codec/json/json.h"
 #include "model/roles.h"
@@ -161,6 +160,16 @@ static bool has_client_ca(const struct model_resource *domain)
     return domain != NULL && domain->domain.client_ca[0] != '\0';
 }
 
+static bool removes_module(const struct change_part *ns)
+{
+    for (size_t i = 0; ns->before != NULL && i < ns->before->namespace.modules.n; i++) {
+        if (!model_strings_has(&ns->resource->namespace.modules,
+                               ns->before->namespace.modules.v[i]))
+            return true;
+    }
+    return false;
+}
+
 /* Returns the inputs of routes that a written part changes. */
 static unsigned inputs_of(const struct change_part *part)
 {
@@ -168,7 +177,8 @@ static unsigned inputs_of(const struct change_part *part)
         const json_t *after = part->resource->namespace.policies;
         const json_t *before = part->before != NULL ? part->before->namespace.policies : NULL;
         const bool has_any = json_object_size(before) + json_object_size(after) > 0;
-        return has_any && json_equal(before, after) == 0 ? GUARD_GAPS_NAMESPACE : 0;
+        const bool is_changed = has_any && json_equal(before, after) == 0;
+        return is_changed || removes_module(part) ? GUARD_GAPS_NAMESPACE : 0;
     }
     if (part->ref.kind == MODEL_DOMAIN)
         return GUARD_GAPS_DOMAINS;
@@ -186,8 +196,14 @@ static void check_group(struct check *c, const struct group *g)
     }
     if (inputs == 0)
         return;
-    json_t *policies = change_policies_of(c->request->view, g->ns);
-    c->scope = (struct guard_gaps_scope){.policies = policies};
+    struct model_resource *stored = NULL;
+    const struct model_resource *ns = change_view_find(
+        c->request->view, &(struct model_ref){.kind = MODEL_NAMESPACE, .name = g->ns}, &stored);
+    c->scope = (struct guard_gaps_scope){0};
+    if (ns != NULL) {
+        c->scope.policies = ns->namespace.policies;
+        c->scope.modules = ns->namespace.modules;
+    }
     read_scope(c, g);
     c->inputs = inputs & GUARD_GAPS_NAMESPACE;
     if (had_client_ca || c->scope.mtls_domain[0] != '\0')
@@ -200,7 +216,7 @@ static void check_group(struct check *c, const struct group *g)
     if (c->inputs != 0)
         scan(c, MODEL_ROUTE, g->ns, ROUTES_MAX, on_route);
     route_fallbacks_finish(&c->scope.routes);
-    json_decref(policies);
+    model_destroy(stored);
 }
 
 /* --- other resources --- */

@@ -32,6 +32,10 @@ const cost = { name: 'q', unit: 'cost', limit: 5 };
 const when = { headers: { Version: '2' } };
 const backends = [{ service: 's', policies: { headers: remove('X-Key') } }];
 const service = (url, more) => ({ services: [{ name: 't', urls: [url], ...more }] });
+const webhook = { modules: [{ name: 'dgate:webhook', options: { format: 'github', secret: 'key' } }] };
+const exchange = (more) => ({
+    upstreamModifier: { name: 'dgate:upstream-auth', options: { type: 'token_exchange', service: 's', tokenUrl: 'http://127.0.0.1:1', clientId: 'c', clientSecret: 'key', ...more } },
+});
 
 // By name: the configurations that have the gap, and those that have none.
 const GAPS = {
@@ -65,10 +69,32 @@ const GAPS = {
         under({ headers: remove('X-Internal') }, { headers: { request: { set: { 'X-Internal': 'no' } } } }),
         under({ headers: { request: { set: { 'X-Env': 'prod' } } } }, { headers: remove('A') }),
     ]],
-    auth_skipped: [[own({ auth, respond: { text: 'secret' } }), own({ auth, redirect: { to: 'https://files.test/secret' } })], [
+    auth_skipped: [[
+        own({ auth, respond: { text: 'secret' } }),
+        own({ auth, redirect: { to: 'https://files.test/secret' } }),
+        own({ respond: { text: 'secret' } }, webhook),
+        own({ redirect: { to: 'https://files.test/secret' } }, { modules: [{ name: 'dgate:waf', options: { url: 'http://127.0.0.1:1' } }] }),
+        { ...webhook, ...own({ respond: { text: 'secret' } }, { ...webhook, skipModules: ['dgate:webhook'] }) },
+    ], [
+        own({ respond: { text: 'secret', afterValidation: true } }, webhook),
+        { ...webhook, ...own({ respond: { text: 'secret' } }, webhook) },
         own({ auth, respond: { text: 'secret', afterValidation: true } }),
         own({ auth, respond: { status: 503 } }),
         under({ auth }, { respond: { text: 'ok' } }),
+    ]],
+    cache_shared: [[own({ ...exchange(), cache: { perCaller: false } }), under(exchange(), { cache: { perCaller: false } })], [
+        own({ ...exchange(), cache: {} }),
+        own({ ...exchange({ type: 'client_credentials' }), cache: { perCaller: false } }),
+    ]],
+    credential_unused: [[
+        { ...service('http://127.0.0.1:1'), ...own(exchange({ service: 't' })) },
+        onLlm({ auth, llm: llm(), ...exchange() }),
+        own({ auth, mcp: { tools: ['*'] }, ...exchange() }),
+    ], [
+        { ...service('http://127.0.0.1:1'), ...own({ ...exchange({ service: 't' }), split: { service: 't', percent: 5 } }) },
+        { ...service('http://127.0.0.1:1'), ...under(exchange({ service: 't' }), {}) },
+        own(exchange(), { service: undefined, backends }),
+        onLlm({ auth, llm: llm(), ...exchange({ type: 'client_credentials' }) }),
     ]],
     split_skips_backend: [[own({ split: { service: 's', percent: 5 } }, { service: undefined, backends })], [
         own({ split: { service: 's', percent: 5 }, headers: remove('X-Key') }, { service: undefined, backends }),
@@ -127,10 +153,10 @@ async function doctor(ns) {
 }
 
 // Applies a configuration to a new namespace with the service "s", the collection "keys" and the secret "key".
-async function apply({ policies, tags, domains: of = domains({}), services = [], routes = [] }) {
+async function apply({ policies, modules, tags, domains: of = domains({}), services = [], routes = [] }) {
     const ns = `n${++count}`;
     const warnings = await write('POST', `apply?namespace=${ns}`, {
-        namespaces: [{ name: ns, policies, tags }], domains: of(ns), services: [{ name: 's', urls: ['http://127.0.0.1:1'] }, ...services],
+        namespaces: [{ name: ns, policies, modules, tags }], domains: of(ns), services: [{ name: 's', urls: ['http://127.0.0.1:1'] }, ...services],
         collections: [{ name: 'keys', visibility: 'private' }], secrets: [{ name: 'key', data: 'k' }], routes,
     });
     return { ns, warnings, gaps: namesIn(warnings) };
