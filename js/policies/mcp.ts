@@ -204,7 +204,7 @@ function bindsSessions(ctx: Ctx): boolean {
 /** The endpoint is known by its paths, because each of its methods may have its own route. */
 function cipherOf(ctx: Ctx, iv: Uint8Array): { name: string; iv: Uint8Array; additionalData: Uint8Array } {
     const caller = ctx.caller();
-    const client: unknown = caller?.by === "jwt" ? (caller.claims.client_id ?? caller.claims.azp) : null;
+    const client: unknown = caller?.by === "jwt" || caller?.by === "module" ? (caller.claims.client_id ?? caller.claims.azp) : null;
     const owner = [ctx.namespace().name, ctx.route().paths, caller?.id, client];
     return { name: "AES-GCM", iv, additionalData: Buffer.from(JSON.stringify(owner)) };
 }

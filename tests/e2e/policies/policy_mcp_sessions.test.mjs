@@ -108,6 +108,14 @@ test('a refreshed JWT keeps the session, and another subject or client does not 
     for (const claims of [{ sub: 'bob' }, { azp: 'chat' }]) await assertUnknown('jwt', token(claims), session);
 });
 
+test('the session of a caller of auth.module belongs to its client too', async () => {
+    await gateway.module('who', 'export const authenticate = (ctx) => ({ id: "ada", claims: { client_id: ctx.request().headers.get("Authorization") } });');
+    await gateway.put('route', mcpRoute('module', { auth: { module: { name: 'who' } } }));
+    const session = await open('module', 'editor');
+    assert.equal((await ask('module', 'editor', 'ping', session)).session, session);
+    await assertUnknown('module', 'chat', session);
+});
+
 test('a new sessionSalt ends the sessions, and one that cannot work is rejected', async () => {
     const salted = (sessionSalt, more) => mcpRoute('salted', { mcp: { tools: ['open'], sessionSalt } }, more);
     await gateway.put('route', salted('0123456789abcdef'));
