@@ -8,8 +8,10 @@
 #include "node/node_series.h"
 #include "policies/cache/cache_state.h"
 #include "policy/policy.h"
+#include "policy/policy_caller.h"
 #include "proxy/modules/added_credentials.h"
 #include "proxy/pipeline/proxy_events.h"
+#include "route/router.h"
 
 /* A downstream exchange without a client. */
 struct revalidation {
@@ -135,6 +137,26 @@ static bool copy_request(const struct proxy_request *from, struct proxy_request 
     return true;
 }
 
+/* An upstreamModifier may choose its credential by the caller or by a path parameter. */
+static bool copy_modifier_inputs(const struct proxy_request *from, struct proxy_request *to)
+{
+    struct arena *a = &to->down->arena;
+    if (proxy_policy_config(from, POLICY_ID_UPSTREAM_MODIFIER) == NULL)
+        return true;
+    if (from->caller != NULL)
+        to->caller = policy_caller_ref(from->caller);
+    to->params = arena_alloc(a, (from->param_count + 1) * sizeof(*to->params));
+    if (to->params == NULL)
+        return false;
+    for (uint32_t i = 0; i < from->param_count; i++) {
+        to->params[i].name = from->params[i].name;
+        if (!arena_copy(a, from->params[i].value, &to->params[i].value))
+            return false;
+    }
+    to->param_count = from->param_count;
+    return true;
+}
+
 static bool copy_cache(const struct proxy_request *from, struct proxy_request *to)
 {
     const struct cache_request *old = cache_state_of(from);
@@ -213,7 +235,8 @@ void cache_revalidate_start(struct proxy_request *r)
     }
     share_route(r, background);
     background->step = PROXY_BEFORE_UPSTREAM;
-    if (!copy_request(r, background) || !copy_cache(r, background)) {
+    if (!copy_request(r, background) || !copy_modifier_inputs(r, background) ||
+        !copy_cache(r, background)) {
         exchange_reset(&f->x, EXCHANGE_TOO_LARGE);
         return;
     }

@@ -246,6 +246,16 @@ test('what it adds reaches no cache key, mirror, trace or module; a revalidation
     await until('the response is revalidated', async () => (await ask()) === '4f9a1c-2', undefined, 100);
 });
 
+test('a revalidation has the caller and the path parameters of its entry', async () => {
+    await gateway.module('tenant', 'export const upstreamModifier = (ctx, request) => request.headers.set("X-Token", ctx.caller()?.name + " " + ctx.pathParam("id"));');
+    await putRoute('tenant', { auth: who(), upstreamModifier: { name: 'tenant' }, cache: {} }, { paths: ['/tenant/{id}/**'] });
+    const tokens = () => seen.filter((r) => r.url.startsWith('/tenant')).map((r) => r.headers['x-token']);
+    await as('ada', 'tenant/7', { 'X-Cache': 'max-age=0, stale-while-revalidate=60' });
+    assert.match((await as('ada', 'tenant/7')).headers['cache-status'], /hit/);
+    await until('the response is revalidated', () => tokens().length > 1);
+    assert.deepEqual(tokens(), ['ada 7', 'ada 7']);
+});
+
 test('upstreamModifier fails closed, and does not count against the endpoint', async () => {
     await gateway.put('service', { name: 'frail', urls: [urls[0]], maxFails: 1, failFast: true });
     await putRoute('fail', signed(), { service: 'frail' });
