@@ -74,15 +74,26 @@ it("names the caller and its groups", async () => {
     await check(sender({ audience: "shop", groupsClaim: "realm.roles" }), [[{ realm: { roles: ["staff"] } }, "ada staff"], [{ realm: null }, "ada"]]);
 });
 
-it("fails closed, and remembers no failure", async () => {
+it("fails closed, and recovers", async () => {
     const send = sender();
     await check(send, [[{ active: "true" }, FAILED], [{ exp: "soon" }, FAILED], [{ sub: undefined }, FAILED], [{ sub: {} }, FAILED]]);
     for (const reply of [{ status: 401, json: ADA }, { status: 302, json: ADA }, "<html>", "null", { fail: "CONNECT" as const }]) {
         fakeFetch(reply);
         expect(await send("failing")).toBe(FAILED);
+        await advanceTimersByTime(1000);
     }
     fakeFetch({ json: ADA });
     expect(await send("failing")).toBe("ada");
+});
+
+it("pauses after three failures, only for that token", async () => {
+    const [send, provider] = [sender(), fakeFetch({ status: 500 })];
+    for (let i = 0; i < 10; i++) expect(await send("paused")).toBe(FAILED);
+    expect(provider.requests).toHaveLength(3);
+    provider.answer({ json: ADA });
+    expect([await send("paused"), await send()]).toEqual([FAILED, "ada"]);
+    await advanceTimersByTime(1000);
+    expect(await send("paused")).toBe("ada");
 });
 
 it("reuses a result until cacheSeconds or exp", async () => {

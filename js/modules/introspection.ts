@@ -76,6 +76,9 @@ interface Token {
 
 const TOKEN_MAX = 16384;
 const INACTIVE_MS = 5000;
+const PAUSE_MS = 1000;
+const FAILURES_BEFORE_PAUSE = 3;
+const FAILING_KEYS_MAX = 256;
 const CLOCK_SKEW_MS = 60000;
 const ENTRY_BYTES = 512;
 
@@ -130,6 +133,31 @@ class ProviderError extends Error {
         super(`the introspection endpoint ${options.url} ${problem}`);
     }
 }
+
+// Counts consecutive failures by key. A token on which the provider fails must not lock out other clients.
+class Backoff {
+    readonly #failures = new Map<string, { count: number; at: number; error: ProviderError }>();
+
+    // Throws the last error during a pause.
+    async run<T>(key: string, call: () => Promise<T>): Promise<T> {
+        const last = this.#failures.get(key);
+        if (last !== undefined && last.count >= FAILURES_BEFORE_PAUSE && Math.abs(Date.now() - last.at) < PAUSE_MS) throw last.error;
+        try {
+            const result = await call();
+            this.#failures.delete(key);
+            return result;
+        } catch (error) {
+            if (error instanceof ProviderError) {
+                this.#failures.delete(key);
+                if (this.#failures.size >= FAILING_KEYS_MAX) this.#failures.delete(this.#failures.keys().next().value as string);
+                this.#failures.set(key, { count: (last?.count ?? 0) + 1, at: Date.now(), error });
+            }
+            throw error;
+        }
+    }
+}
+
+const backoff = new Backoff();
 
 async function post(options: Options, secret: string, token: string): Promise<string> {
     const headers: Record<string, string> = { Accept: "application/json" };
@@ -224,7 +252,7 @@ async function ask(options: Options, token: string, key: string): Promise<Result
     }
     const secret = getSecret(options.clientSecret);
     if (!secret) throw new Error(`the secret ${options.clientSecret} is missing or empty`);
-    const call = introspect(options, secret, token, key).finally(() => calls.delete(key));
+    const call = backoff.run(`${key} ${secret}`, () => introspect(options, secret, token, key)).finally(() => calls.delete(key));
     calls.set(key, call);
     return call;
 }

@@ -107,12 +107,13 @@ describe("client_credentials", () => {
         expect(provider.requests[1]?.headers.get("Authorization")).toBe(`Basic ${btoa("gate%20way:next")}`);
     });
 
-    it("fails closed, and remembers no failure", async () => {
+    it("fails closed, and recovers", async () => {
         const send = oauth("client_credentials");
         const bodies = [{}, null, { access_token: "a\r\nb" }, { access_token: "a", token_type: "DPoP" }, { access_token: "a", expires_in: -5 }].map((body) => JSON.stringify(body));
         for (const reply of [...bodies, "<html>", { status: 400, json: { error: "invalid_grant" } }, { status: 302, json: { access_token: "a" } }, { fail: "CONNECT" as const }]) {
             fakeFetch(reply);
             expect([reply, await send()]).toEqual([reply, FAILED]);
+            await advanceTimersByTime(1000);
         }
         issuer();
         expect(await send()).toBe("Bearer t1");
@@ -141,6 +142,16 @@ describe("token_exchange", () => {
         expect(await send("ada")).toBe("Bearer t4");
     });
 
+    it("pauses after three failures, only for that token", async () => {
+        const [send, provider] = [oauth("token_exchange"), fakeFetch({ status: 500 })];
+        for (let i = 0; i < 10; i++) expect(await send("ada")).toBe(FAILED);
+        expect(provider.requests).toHaveLength(3);
+        issuer();
+        expect([await send("ada"), await send("bob")]).toEqual([FAILED, "Bearer t1"]);
+        await advanceTimersByTime(1000);
+        expect(await send("ada")).toBe("Bearer t2");
+    });
+
     it("tells the client's fault from the gateway's", async () => {
         const send = oauth("token_exchange");
         expect(await send()).toBe("401 subject_token_required");
@@ -155,4 +166,8 @@ it("rejects an option that the type lacks or does not use", async () => {
     await expect(sender({ type: "client_credentials" })()).rejects.toThrow("tokenUrl");
     await expect(sender({ type: "secret", secret: "key", scopes: ["a"] })()).rejects.toThrow("scopes");
     await expect(oauth("client_credentials", { subjectTokenType: "jwt" })()).rejects.toThrow("subjectTokenType");
+});
+
+it("rejects a header that cannot carry a credential", async () => {
+    for (const header of ["Host", "hOST", "Content-Length", "connection", "TE", "Upgrade"]) await expect(sender({ type: "secret", secret: "key", header })()).rejects.toThrow("header");
 });

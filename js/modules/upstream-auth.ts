@@ -15,7 +15,21 @@ export const optionsSchema = {
     properties: {
         type: { type: "string", enum: ["secret", "client_credentials", "token_exchange"], description: "where the credential comes from" },
         service: { type: "string", "x-reference": "service", description: "the only service that gets the credential" },
-        header: { type: "string", pattern: "^[\\w!#$%&'*+.^`|~-]+$", default: "Authorization", description: "the header that carries it" },
+        header: {
+            type: "string",
+            pattern: "^[\\w!#$%&'*+.^`|~-]+$",
+            // The gateway sets or removes these itself. A pattern has no flag to ignore case.
+            not: {
+                anyOf: [
+                    { pattern: "^([Hh][Oo][Ss][Tt]|[Cc][Oo][Nn][Tt][Ee][Nn][Tt]-[Ll][Ee][Nn][Gg][Tt][Hh]|[Ee][Xx][Pp][Ee][Cc][Tt])$" },
+                    { pattern: "^([Cc][Oo][Nn][Nn][Ee][Cc][Tt][Ii][Oo][Nn]|[Pp][Rr][Oo][Xx][Yy]-[Cc][Oo][Nn][Nn][Ee][Cc][Tt][Ii][Oo][Nn])$" },
+                    { pattern: "^([Kk][Ee][Ee][Pp]-[Aa][Ll][Ii][Vv][Ee]|[Uu][Pp][Gg][Rr][Aa][Dd][Ee])$" },
+                    { pattern: "^([Tt][Ee]|[Tt][Rr][Aa][Ii][Ll][Ee][Rr]|[Tt][Rr][Aa][Nn][Ss][Ff][Ee][Rr]-[Ee][Nn][Cc][Oo][Dd][Ii][Nn][Gg])$" },
+                ],
+            },
+            default: "Authorization",
+            description: "the header that carries it; not Host, Content-Length, Expect or a hop-by-hop header",
+        },
         prefix: { type: "string", pattern: "^[ -~]*$", description: "the text before it; if omitted, `Bearer` and a space in Authorization, and none elsewhere" },
         secret: { type: "string", "x-reference": "secret", description: "type secret, required: the secret that holds the credential" },
         tokenUrl: { type: "string", pattern: "^https?://[^\\s/?#@]+([/?][^\\s#]*)?$", description: "OAuth, required: the provider's token endpoint" },
@@ -125,6 +139,8 @@ const CACHE_SECONDS = 300;
 const RENEW_MS = 30000; // before a token expires
 const PAUSE_MS = 1000; // between token requests that do not help
 const SECRET_MS = 1000; // between reads of the client secret, which cost more than the rest of a cached call
+const FAILURES_BEFORE_PAUSE = 3;
+const FAILING_KEYS_MAX = 256;
 const SUBJECT_MAX = 16384;
 const CACHE_BYTES = 16 << 20;
 const ENTRY_BYTES = 256;
@@ -187,6 +203,31 @@ class ProviderError extends Error {
         super(`the token endpoint ${options.tokenUrl} ${problem}`);
     }
 }
+
+// Counts consecutive failures by key. A token on which the provider fails must not lock out other clients.
+class Backoff {
+    readonly #failures = new Map<string, { count: number; at: number; error: ProviderError }>();
+
+    // Throws the last error during a pause.
+    async run<T>(key: string, call: () => Promise<T>): Promise<T> {
+        const last = this.#failures.get(key);
+        if (last !== undefined && last.count >= FAILURES_BEFORE_PAUSE && Math.abs(Date.now() - last.at) < PAUSE_MS) throw last.error;
+        try {
+            const result = await call();
+            this.#failures.delete(key);
+            return result;
+        } catch (error) {
+            if (error instanceof ProviderError) {
+                this.#failures.delete(key);
+                if (this.#failures.size >= FAILING_KEYS_MAX) this.#failures.delete(this.#failures.keys().next().value as string);
+                this.#failures.set(key, { count: (last?.count ?? 0) + 1, at: Date.now(), error });
+            }
+            throw error;
+        }
+    }
+}
+
+const backoff = new Backoff();
 
 function formOf({ options, subject }: Grant): URLSearchParams {
     const form = new URLSearchParams({ grant_type: "client_credentials" });
@@ -292,7 +333,7 @@ async function sharedToken(grant: Grant): Promise<Token | null> {
             if (error instanceof ProviderError) throw error;
         }
     }
-    const call = requestToken(grant).finally(() => calls.delete(key));
+    const call = backoff.run(key, () => requestToken(grant)).finally(() => calls.delete(key));
     calls.set(key, call);
     return call;
 }

@@ -228,8 +228,9 @@ for (const [kind, { policies, url, failure }] of Object.entries(MODULES)) {
         };
         for (const [fault, reason] of FAULTS) {
             intercept = fault;
-            await expectFailure(send, reason);
+            await expectFailure(await routeWith(policies({ ...unshared(), timeoutSeconds: 1 })), reason);
         }
+        await expectFailure(send, 'failed: ');
         intercept = null;
         assert.equal(outcome(await send(token)), 200);
         await expectFailure(await routeWith(policies({ clientId: 'unknown' })), 'responded with 401');
