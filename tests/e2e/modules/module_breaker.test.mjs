@@ -95,7 +95,7 @@ test("the first runs of a client's backtracking regular expression shed no other
         await until('the expressions have ended', () => {
             others.push(ask('/', '192.0.2.2'));
             return isOver;
-        });
+        }, Infinity); // they take seconds of CPU time, and their requests have a timeout
         await loops;
         for (const response of await Promise.all(others)) assert.equal(response.text, 'ok');
     }));
