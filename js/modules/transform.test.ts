@@ -31,6 +31,28 @@ describe("edits", () => {
     });
 });
 
+describe("a large body", () => {
+    const send = sender({ remove: ["a", "m.*.k"], rename: { b: "c" }, set: { "c.s": 1 }, add: { z: 0, "n.x": 2 } });
+    const repeat = (text: string): string => Array(700).fill(text).join();
+    const space = " ".repeat(5000);
+
+    it("changes like a small one", async () => {
+        const body = (fill: (text: string) => string): string => `{"a":[${fill("1.10")}],${fill('"o":"],"')},"B":[${fill('{"s":0}')}],"m":{${fill('"u":{"k":1}')}},"z":9}`;
+        const expected = (fill: (text: string) => string): string => `{${fill('"o":"],"')},"c":[${fill('{"s":1}')}],"m":{${fill('"u":{}')}},"z":9,"n":{"x":2}}`;
+        for (const fill of [String, repeat]) expect(await send(`[${body(fill)}, ${body(fill)} ]`)).toBe(`[${expected(fill)},${expected(fill)}]`);
+        expect(await send(`[[${space}],{${space}},${space}1]`)).toBe('[[],{"c":{"s":1},"z":0,"n":{"x":2}},1]');
+    });
+
+    it("is rejected for an error at the edge of a slice, or in a removed field", async () => {
+        for (const body of [`[${space},1]`, `[1${space},]`, `{"a"${space},"b":1}`, `{"a":1${space},2}`, `1${space},2`, `[1${space},2}`, `{"a":[${space}1,,2]}`, `[${space}"a`])
+            expect([body.replace(space, " "), await send(body)]).toEqual([body.replace(space, " "), "400 transform_request_invalid"]);
+    });
+
+    it("is rejected if it grows too much", async () => {
+        expect(await sender({ set: { a: "x".repeat(5000) } })(`[${repeat("{},{},{}")}]`)).toBe("413 transform_request_too_large");
+    });
+});
+
 describe("a request", () => {
     const send = sender({ remove: ["user.isAdmin"], otherTypes: ["image/*"] });
 
@@ -67,6 +89,7 @@ describe("a response", () => {
 
     it("is withheld if it cannot be parsed", async () => {
         expect(await receive({ body: '{"key":1' })).toBe("502 transform_response_invalid");
+        expect(await receive({ status: 206, headers: { "Content-Type": "multipart/byteranges; boundary=a" }, body: "--a" })).toBe("502 transform_response_invalid");
         expect(await receive({ status: 206, body: '"a"' })).toBe("502 transform_response_invalid");
     });
 

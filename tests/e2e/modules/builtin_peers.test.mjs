@@ -74,6 +74,13 @@ test('transform streams other types, and withholds what it cannot change', async
     assert.equal((await gateway.proxy('/json/')).status, 502);
 });
 
+test('transform changes many small objects within the default limits', async () => {
+    await gateway.put('route', routeOf('many', 'dgate:transform', { request: { remove: ['key'] } }));
+    respond = describeRequest;
+    const listOf = (element) => `[${Array(100_000).fill(element)}]`;
+    assert.equal((await gateway.proxy('/many/', { method: 'PUT', body: listOf('{"key":1}'), headers: JSON_TYPE })).json.length, listOf('{}').length);
+});
+
 test('transform rejects options that it could not follow', async () => {
     for (const response of [{ set: { id: 2 ** 60 } }, { remove: ['a..b'] }, { remove: ['a.*'] }, { rename: { '': 'a' } }])
         assertError(await gateway.admin('PUT', '/api/v1/route', routeOf('wrong', 'dgate:transform', { response })), invalid('modules[0].options', 'schema_violation', 'response'));
