@@ -30,6 +30,8 @@ try {
 
         for (const method of ['GET', 'HEAD', 'OPTIONS', 'DELETE', 'POST']) assert.equal(await status('/block/items?page=2', { method }), 200, method);
         for (const method of ['POST', 'PUT', 'PATCH']) assert.equal(await status('/block/items', json(method, { name: 'Ada' })), 200, method);
+        assert.equal(await status('/block/items', json('POST', { name: 'Ada' }, 'application/json; charset=utf-8')), 200);
+        assert.equal(await status('/block/items', { method: 'POST', body: 'name=Ada', headers: { 'Content-Type': 'application/x-www-form-urlencoded' } }), 200);
         assert.equal(await status('/block/items', { headers: { Cookie: `session=${'a1'.repeat(6000)}` } }), 200);
 
         const attacks = [
@@ -39,6 +41,8 @@ try {
             ['', json('GET', { id: SQL })],
             ['', json('POST', { id: SQL }, 'application/cloudevents+json')],
             ['', { method: 'POST', body: `id=${encodeURIComponent(SQL)}`, headers: { 'Content-Type': 'application/x-www-form-urlencoded' } }],
+            ['', json('POST', { id: SQL }, 'multipart/related')],
+            ['', { method: 'POST', body: JSON.stringify({ id: SQL }) }],
             ['', { headers: { X_Name: '() { :; }; echo' } }],
         ];
         for (const [query, options] of attacks) {
