@@ -152,6 +152,7 @@ function checkDefault(what, schema, { text, hint, isCheckbox }, byDefault) {
 
 function shownText(schema, value) {
     if (schema.type === undefined && !schema.anyOf && !schema.enum || schema.additionalProperties?.properties) return toText(value).replace(/\s/g, '');
+    if (typeof value === 'string' && value.startsWith('-----BEGIN')) return value; // random base64 may look like a BigInt
     return (typeof value === 'object' ? Object.entries(value).flatMap((pair) => pair.slice(Array.isArray(value))) : [value]).join(' ').replace(/\b(\d+)n\b/g, '$1');
 }
 
