@@ -35,7 +35,8 @@ test('the document is valid OpenAPI 3.1', async () => {
     assert.equal(openapi.openapi, '3.1.0');
     const result = await new Validator().validate(structuredClone(openapi));
     assert.ok(result.valid, JSON.stringify(result.errors, null, 1));
-    assert.doesNotMatch(JSON.stringify(openapi), /"default":(?!\{)/); // generated clients would require such fields
+    const withoutModules = JSON.stringify(openapi, (key, value) => (key === 'x-modules' ? undefined : value)); // an extension, for the console
+    assert.doesNotMatch(withoutModules, /"default":(?!\{)/); // generated clients would require such fields
 });
 
 test('responses match the document, and documented requests are accepted', async () => {
