@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFileSync, mkdirSync, readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import http from 'node:http';
 import https from 'node:https';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ import { BODY, gatewayConfig, makeUsers, pathOf } from './lib/production_workloa
 import { certificate, compile, module, OUT, SMALL, tlsPort } from './lib/sides.mjs';
 
 const RECORDED = 'bench/instructions.json';
-const REQUESTS = 300;
+const [REQUESTS, WINDOWS] = [60, 7];
 // DGate's own code depends only on the compiler. The libraries also change with their updates and with the CPU.
 const TOLERANCES = { own: 0.03, all: 0.15 };
 const PLATFORM = `${/^ID=(.*)/m.exec(readFileSync('/etc/os-release', 'utf8'))[1]} ${/^VERSION_ID="?([^"\n]*)/m.exec(readFileSync('/etc/os-release', 'utf8'))?.[1]} ${process.arch}`;
@@ -29,7 +29,9 @@ async function serve(server) {
 // Valgrind supports neither the sandbox nor all of io_uring, and is too slow for the CPU limits.
 function underCallgrind(config) {
     const limits = { ...config.limits, module_cpu_ms: 10000, module_startup_ms: 60000, hang_cpu_ms: 120000, compile_timeout_ms: 120000 };
-    const command = ['valgrind', '-q', '--tool=callgrind', '--instr-atstart=no', '--trace-children=yes', '--compress-strings=no', '--callgrind-out-file=callgrind.%p', SERVER];
+    // Timers and other threads work by the clock, so their share would depend on the machine's load.
+    const scope = ['--instr-atstart=no', '--toggle-collect=uv_run', '--collect-atstart=yes', '--separate-threads=yes'];
+    const command = ['valgrind', '-q', '--tool=callgrind', ...scope, '--trace-children=yes', '--compress-strings=no', '--callgrind-out-file=callgrind.%p', SERVER];
     const env = { LD_PRELOAD: compile('valgrind_exec'), JSC_useConcurrentJIT: '0', JSC_useConcurrentGC: '0', OPENSSL_CONF: '/dev/null' };
     return new Gateway({ ...config, workers: 1, limits, sandbox: { mode: 'off' }, proxy: { ...config.proxy, io_uring: false } }, { command, env, startMs: 300000 });
 }
@@ -62,14 +64,20 @@ async function count(name, gateway, warmUp, send) {
     await sendMany(warmUp);
     await control('instrumentation', 'on');
     await sendMany(10);
-    await control('zero');
-    await sendMany(REQUESTS);
-    await control('dump');
+    const windows = [];
+    for (let i = 0; i < WINDOWS; i++) {
+        await control('zero');
+        await sendMany(REQUESTS);
+        await control('dump');
+        const file = join(gateway.dir, readdirSync(gateway.dir).find((file) => file.startsWith(`callgrind.${pid}.`) && file.endsWith('-01')));
+        windows.push(readProfile(file));
+        mkdirSync(OUT, { recursive: true });
+        copyFileSync(file, join(OUT, `callgrind.${name}`));
+        rmSync(file);
+    }
     await control('instrumentation', 'off');
-    const newest = readdirSync(gateway.dir).filter((file) => file.startsWith(`callgrind.${pid}.`)).sort().at(-1);
-    mkdirSync(OUT, { recursive: true });
-    copyFileSync(join(gateway.dir, newest), join(OUT, `callgrind.${name}`));
-    return readProfile(join(OUT, `callgrind.${name}`));
+    // Some windows include a garbage collection or a compilation.
+    return { own: Math.min(...windows.map(({ own }) => own)), all: Math.min(...windows.map(({ all }) => all)) };
 }
 
 async function plainAndModule() {
