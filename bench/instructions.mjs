@@ -15,7 +15,7 @@ import { BODY, gatewayConfig, makeUsers, pathOf } from './lib/production_workloa
 import { certificate, compile, module, OUT, SMALL, tlsPort } from './lib/sides.mjs';
 
 const RECORDED = 'bench/instructions.json';
-const [REQUESTS, WINDOWS] = [60, 7];
+const [REQUESTS, WINDOWS, ATTEMPTS] = [40, 5, 200];
 // DGate's own code depends only on the compiler. The libraries also change with their updates and with the CPU.
 const TOLERANCES = { own: 0.03, all: 0.15 };
 const PLATFORM = `${/^ID=(.*)/m.exec(readFileSync('/etc/os-release', 'utf8'))[1]} ${/^VERSION_ID="?([^"\n]*)/m.exec(readFileSync('/etc/os-release', 'utf8'))?.[1]} ${process.arch}`;
@@ -65,16 +65,20 @@ async function count(name, gateway, warmUp, send) {
     await control('instrumentation', 'on');
     await sendMany(10);
     const windows = [];
-    for (let i = 0; i < WINDOWS; i++) {
+    for (let i = 0; i < ATTEMPTS && windows.length < WINDOWS; i++) {
         await control('zero');
         await sendMany(REQUESTS);
         await control('dump');
         const file = join(gateway.dir, readdirSync(gateway.dir).find((file) => file.startsWith(`callgrind.${pid}.`) && file.endsWith('-01')));
-        windows.push(readProfile(file));
-        mkdirSync(OUT, { recursive: true });
-        copyFileSync(file, join(OUT, `callgrind.${name}`));
+        // After a run that the kernel has preempted, calls go through the fair queue for a while, which costs more.
+        if (!/^fn=run_call\b/m.test(readFileSync(file, 'utf8'))) {
+            windows.push(readProfile(file));
+            mkdirSync(OUT, { recursive: true });
+            copyFileSync(file, join(OUT, `callgrind.${name}`));
+        }
         rmSync(file);
     }
+    assert.ok(windows.length > 0, `${name}: calls were queued in all ${ATTEMPTS} windows`);
     await control('instrumentation', 'off');
     // Some windows include a garbage collection or a compilation.
     return { own: Math.min(...windows.map(({ own }) => own)), all: Math.min(...windows.map(({ all }) => all)) };
