@@ -222,6 +222,7 @@ static __attribute__((noinline)) void build(struct catalog_entry *e)
     if (r == NULL)
         abort(); /* the same text was decoded before */
     e->route = e->owner->build(e->owner, r);
+    catalog_route_keep_patterns(e->route, e->patterns, e->pattern_count);
 }
 
 struct catalog_route *catalog_entry_route(struct catalog_entry *e)

@@ -20,6 +20,7 @@
 #include "model/namespace_modules.h"
 #include "node/node_segment.h"
 #include "policy/policy.h"
+#include "route/path_pattern.h"
 #include "script/script_reload.h"
 
 /* Skips a resource name that is not a valid header value. */
@@ -92,6 +93,16 @@ struct catalog_route *catalog_route_create(struct model_resource *resource, stru
     return r;
 }
 
+void catalog_route_keep_patterns(struct catalog_route *r, struct path_pattern *const *patterns,
+                                 uint32_t count)
+{
+    assert(r->patterns == NULL);
+    r->pattern_count = count;
+    r->patterns = count > 0 ? mem_calloc(count, sizeof(struct path_pattern *)) : NULL;
+    for (size_t i = 0; i < count; i++)
+        r->patterns[i] = path_pattern_ref(patterns[i]);
+}
+
 struct catalog_route *catalog_route_ref(struct catalog_route *r)
 {
     assert(r->refs > 0 && r->refs < UINT32_MAX);
@@ -107,6 +118,9 @@ void catalog_route_unref(struct catalog_route *r)
     if (--r->refs > 0)
         return;
     assert(r->service.slot == NULL && r->program == NULL && !ilist_linked(&r->node));
+    for (size_t i = 0; i < r->pattern_count; i++)
+        path_pattern_unref(r->patterns[i]);
+    free(r->patterns);
     free(r->headers.v);
     free(r->modules);
     drop_early(r);

@@ -16,6 +16,7 @@ struct err;
 struct model_module;
 struct model_route;
 struct node_segment;
+struct path_pattern;
 struct policy;
 struct policy_table;
 struct script_program;
@@ -56,12 +57,18 @@ struct catalog_route {
     struct err *link_error;         /* NULL unless linking failed */
     uint64_t link_failed_ns;        /* the time of link_error */
     uint32_t start_retries;         /* since a module changed */
+    uint32_t pattern_count;
+    struct path_pattern **patterns; /* requests borrow their text and their parameter names */
 };
 
 /* Takes ownership of r, a route, and acquires the slots of its service and modules. node may be
  * NULL; the CDN-Loop token is then unique only within this process. Never returns NULL. */
 struct catalog_route *catalog_route_create(struct model_resource *r, struct hmap *services,
                                            struct hmap *modules, const struct node_segment *node);
+
+/* Takes a reference to each pattern, so that they last as long as r. Call it once. */
+void catalog_route_keep_patterns(struct catalog_route *r, struct path_pattern *const *patterns,
+                                 uint32_t count);
 
 struct catalog_route *catalog_route_ref(struct catalog_route *r);
 void catalog_route_unref(struct catalog_route *r);

@@ -4,6 +4,7 @@
 #include "catalog/catalog_service.h"
 #include "catalog/catalog_stage.h"
 #include "proxy/fixture.h"
+#include "route/path_pattern.h"
 #include "route/router.h"
 
 enum { PORT = 9000, PATHS = 250 };
@@ -224,6 +225,31 @@ static void test_reserved_paths(void **state)
     fixture_finish(&f);
 }
 
+static void test_a_held_route_keeps_what_its_match_borrows(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_init(&f, NULL);
+    fixture_put(&f, MODEL_NAMESPACE, "{'name':'default'}");
+    struct catalog_stage *s = begin(&f);
+    stage_put(s, MODEL_ROUTE, "{'name':'r','methods':['GET'],'paths':['/users/{id}']}");
+    apply(s);
+    struct router_match m;
+    assert_int_equal(
+        router_find(catalog_router(f.catalog, STR("h")), STR("GET"), STR("/users/7"), &m),
+        ROUTER_FOUND);
+    struct catalog_route *held = catalog_route_ref(m.target);
+
+    s = begin(&f);
+    stage_remove(s, MODEL_ROUTE, "default", "r");
+    apply(s);
+    assert_null(find(&f, "h", "/users/7"));
+    assert_true(str_eq(path_pattern_text(m.pattern), STR("/users/{id}")));
+    assert_true(str_eq(m.params[0].name, STR("id")));
+    catalog_route_unref(held);
+    fixture_finish(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -232,6 +258,7 @@ int main(void)
         cmocka_unit_test(test_listeners),
         cmocka_unit_test(test_conflicts_keep_their_winners),
         cmocka_unit_test(test_reserved_paths),
+        cmocka_unit_test(test_a_held_route_keeps_what_its_match_borrows),
     };
     const int failed = cmocka_run_group_tests_name("in place", tests, NULL, NULL);
     fillers = CATALOG_STAGE_IN_PLACE_MAX / PATHS + 1;
