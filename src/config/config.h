@@ -334,6 +334,7 @@ struct config {
         struct config_tls tls;
         bool enable_http2;
         bool enable_h2c;
+        bool enable_http3;
         bool io_uring;
         char *init_set; /* the set that owns init_resources; "": none */
         bool strict_mode;

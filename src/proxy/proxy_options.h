@@ -128,6 +128,9 @@ struct proxy_options {
      * GeoIP database is missing or damaged. NULL: none is configured. */
     bool (*find_country)(void *user, struct str address, struct str *ret);
     void *find_country_user;
+    /* Returns true if HTTP/3 is served on that listener_port of an exchange. It gets store_user.
+     * NULL: HTTP/3 is off. */
+    bool (*serves_http3)(void *user, uint16_t port);
     /* For policies: the server's configuration and the store's directory. NULL: not in a server. */
     const struct config *config;
     const char *store_dir;
