@@ -163,6 +163,8 @@ struct config_limits {
     int64_t http_cache_bytes;   /* per node */
     int64_t static_cache_bytes; /* per worker */
     int64_t cache_value_max;    /* per value, as JSON */
+    int64_t pubsub_message_max;
+    int64_t pubsub_backlog; /* per subscriber */
     int64_t storage_value_max;
     int64_t storage_entries; /* per namespace */
     int64_t storage_bytes;   /* keys and values, per namespace */

@@ -106,6 +106,14 @@
     X(MODULE_RESET_RELEASED, "dgate_module_context_resets_total", "reason", "released", NULL)      \
     X(MODULE_RESET_RECYCLED, "dgate_module_context_resets_total", "reason", "recycled", NULL)      \
     X(MODULE_RESET_TERMINATED, "dgate_module_context_resets_total", "reason", "terminated", NULL)  \
+    X(PUBSUB_PUBLISHED, "dgate_pubsub_published_total", NULL, "",                                  \
+      "Messages that modules published.")                                                          \
+    X(PUBSUB_DELIVERED, "dgate_pubsub_delivered_total", NULL, "",                                  \
+      "Messages passed to subscribers, counted for each subscriber.")                              \
+    X(PUBSUB_SLOW, "dgate_pubsub_disconnects_total", "reason", "slow",                             \
+      "Disconnected subscribers; slow: above limits.pubsub_backlog; overload: their worker "       \
+      "had no space for a message of their topic.")                                                \
+    X(PUBSUB_OVERLOAD, "dgate_pubsub_disconnects_total", "reason", "overload", NULL)               \
     X(VERSIONS_RETURNED, "dgate_module_versions_returned_total", NULL, "",                         \
       "Canary rollbacks of modules, caused by errors or CPU time.")                                \
     X(CONNECTIONS_ACCEPTED, "dgate_connections_accepted_total", NULL, "",                          \

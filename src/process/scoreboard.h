@@ -18,6 +18,7 @@ enum { SCOREBOARD_ROUTE_SIZE = 256, SCOREBOARD_MODULE_SIZE = 104, SCOREBOARD_FUN
     X(body_memory)                                                                                 \
     X(buffer_disk)                                                                                 \
     X(module_heap_bytes)                                                                           \
+    X(pubsub_subscribers)                                                                          \
     X(requests_active)
 
 /* The module code that a worker is running. */

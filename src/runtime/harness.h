@@ -22,6 +22,7 @@ struct harness {
     struct memory_state state;
     struct module_cache cache; /* node is NULL if creating it failed (already reported) */
     struct module_metrics metrics;
+    struct pubsub_hub *pubsub;
     struct node_segment *quotas; /* holds only the quota table; NULL like cache.node */
     /* for JSON Schema; NULL if it failed to start (already reported) */
     struct compiler_client *validator;

@@ -18,6 +18,7 @@
 struct fetch_options;
 struct http_client;
 struct loop;
+struct pubsub_hub;
 struct script_clock;
 struct script_metrics;
 struct script_vm;
@@ -231,6 +232,7 @@ struct script_host {
                       struct err *e);
     bool (*cache_delete)(void *user, struct str ns, struct str key); /* true if it existed */
     struct script_metrics *metrics; /* for dgate/metrics; borrowed; NULL: nothing is recorded */
+    struct pubsub_hub *pubsub;      /* for dgate/pubsub; borrowed; NULL: not available */
     /* Names of the environment variables that modules may read. Borrowed; NULL: none. */
     const struct model_strings *environment;
     /* For the bodies that modules collect, or send with fetch(). Borrowed; may be NULL. */
@@ -292,6 +294,8 @@ struct script_stream_ops {
     /* Ends the response body, or aborts it if error is set. No call follows. error is valid during
      * the call. When a limit is exceeded, the call may come from the loop. */
     void (*finish)(void *user, const char *error);
+    /* Like finish with an error, if the module is not at fault. */
+    void (*disconnect)(void *user);
     /* Creates the transport of ctx.fetchRoute(), which the run then owns. May return NULL. */
     struct script_routes *(*open_routes)(void *user);
     /* Sets the service of the request and its exchange. Returns false if there is no such one. */
@@ -333,6 +337,8 @@ struct script_fetch_observer {
     void *(*begin)(void *user, struct str method, struct str url);
     /* The response head has arrived, or with status 0 the call has failed. It may never come. */
     void (*end)(void *user, void *call, uint16_t status, struct str error);
+    /* A module has used a topic of dgate/pubsub. action is a literal, such as "publish". */
+    void (*topic)(void *user, const char *action, struct str topic);
 };
 
 /* The exhausted resource for which the worker rejected an operation of a module. */

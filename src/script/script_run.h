@@ -10,6 +10,7 @@
 #include "script/script_timing.h"
 
 struct body_claim;
+struct host_body_stream_producer;
 struct host_stream;
 struct realm;
 struct script_module;
@@ -27,7 +28,8 @@ struct script_body_stream {
     bool finished; /* the end of that body was passed to the proxy */
     size_t left;   /* bytes that JavaScript may write before the next pull */
     struct timeout idle;
-    struct host_stream *in[SCRIPT_SIDE_COUNT]; /* incoming bodies that still have a source */
+    struct host_body_stream_producer *producer; /* writes in place of JavaScript; may be NULL */
+    struct host_stream *in[SCRIPT_SIDE_COUNT];  /* incoming bodies that still have a source */
 };
 
 /* The request body, if the current call reads it from the client. */

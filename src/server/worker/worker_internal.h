@@ -29,6 +29,7 @@ struct worker {
     struct fetch_options fetch;
     struct module_cache cache;
     struct module_metrics metrics;
+    struct pubsub_hub *pubsub;
     struct scheduled_runs *scheduled;
     struct catalog *catalog;
     struct replica *replica;
