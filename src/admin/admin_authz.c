@@ -110,7 +110,7 @@ void admin_authz_whoami(struct admin_request *rq)
                            "authenticated", (int)rq->admin->has_auth, "roles", roles);
     if (rq->admin->options.read_only)
         (void)json_object_set_new(me, "readOnly", json_true());
-    if (rq->admin->options.shared.store != NULL)
+    if (rq->admin->options.changes_state)
         (void)json_object_set_new(me, "sharesState", json_true());
     admin_response_data(rq, 200, me);
 }

@@ -156,8 +156,9 @@ struct admin_options {
     struct admin_sso_options sso;
     /* Serve only /healthz, /readyz and, if metrics is set, /metrics. Needs no store. */
     bool health_only;
-    bool admits_nodes; /* and the join endpoint */
-    bool read_only;    /* changes get 403 */
+    bool admits_nodes;  /* and the join endpoint */
+    bool read_only;     /* changes get 403 */
+    bool changes_state; /* with read_only: except those of the shared state and its cluster */
     /* Host names of the API besides IP addresses and localhost. Borrowed; may be NULL. */
     const struct model_strings *host_names;
     bool default_namespace;         /* an omitted namespace means "default" */

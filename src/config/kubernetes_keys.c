@@ -267,11 +267,7 @@ static void imply(json_t *tree, struct config *c, struct report *r)
                            implied[i].value);
         }
     }
-    if (c->cluster.enabled && c->admin.read_only) {
-        report_warning(r, "admin.read_only",
-                       "does not cover shared state, such as quota resets and cluster commands: "
-                       "restrict those with admin.auth_method");
-    }
+    c->admin.changes_state = c->cluster.enabled && !c->admin.read_only;
     c->storage = CONFIG_STORAGE_MEMORY;
     c->admin.read_only = true;
     c->limits.history_bytes = 0;

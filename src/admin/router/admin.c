@@ -540,7 +540,7 @@ static bool reject_change(struct admin_request *rq, const struct endpoint *e)
     const struct admin_options *o = &rq->admin->options;
     const char *reason = admin_cluster_reject_reason(rq);
     const bool is_read_only =
-        o->read_only && !(o->shared.store != NULL && (e->uses_state || e->needs_no_quorum));
+        o->read_only && !(o->changes_state && (e->uses_state || e->needs_no_quorum));
     if (is_read_only) {
         admin_response_error(rq, ADMIN_CODE_READ_ONLY,
                              "the admin API is read-only: admin.read_only or kubernetes.enabled "

@@ -208,6 +208,7 @@ static void open_admin_api(struct control *c)
                  .key_query = config->admin.key_query},
         .sso = sso_options(c),
         .read_only = config->admin.read_only,
+        .changes_state = config->admin.changes_state,
         .host_names = &config->admin.names,
         .default_namespace = !config->disable_default_namespace,
         .body_max = (size_t)config->limits.admin_body_max,
