@@ -144,7 +144,7 @@ struct exchange {
     bool lacks_sni;          /* server side, over TLS: the client sent no server name */
     /* Client side: other requests delayed this one, so a timeout is not the peer's fault. */
     bool delayed;
-    /* Server side, HTTP/2: idle timeout for the request body, which replaces the server's timeout
+    /* Server side, HTTP/2 and HTTP/3: idle timeout for the request body, which replaces the server's timeout
      * and minimum data rate. 0: use the server's. */
     uint64_t body_timeout_ms;
     bool head_sent; /* final head */

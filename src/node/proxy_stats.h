@@ -139,8 +139,18 @@
     X(CLIENT_REQUESTS_HTTP1, "dgate_client_requests_total", "protocol", "http1",                   \
       "Client requests, by HTTP version.")                                                         \
     X(CLIENT_REQUESTS_HTTP2, "dgate_client_requests_total", "protocol", "http2", NULL)             \
+    X(CLIENT_REQUESTS_HTTP3, "dgate_client_requests_total", "protocol", "http3", NULL)             \
     X(HTTP2_MISUSED, "dgate_http2_misused_total", NULL, "",                                        \
       "HTTP/2 connections closed by flood protection.")                                            \
+    X(HTTP3_MISUSED, "dgate_http3_misused_total", NULL, "",                                        \
+      "HTTP/3 connections closed by flood protection or for their memory use.")                    \
+    X(QUIC_RETRIES, "dgate_quic_stateless_packets_total", "type", "retry",                         \
+      "QUIC packets sent without a connection, by type; close: a rejected connection.")            \
+    X(QUIC_RESETS, "dgate_quic_stateless_packets_total", "type", "reset", NULL)                    \
+    X(QUIC_VERSIONS, "dgate_quic_stateless_packets_total", "type", "version_negotiation", NULL)    \
+    X(QUIC_CLOSES, "dgate_quic_stateless_packets_total", "type", "close", NULL)                    \
+    X(QUIC_MIGRATIONS, "dgate_quic_migrations_total", NULL, "",                                    \
+      "Validated changes of a QUIC client's address or port.")                                     \
     X(GRPC_OK, "dgate_grpc_calls_total", "result", "ok", "Completed gRPC calls; ok: status 0.")    \
     X(GRPC_FAILED, "dgate_grpc_calls_total", "result", "failed", NULL)                             \
     X(TCP_RELAYED, "dgate_tcp_connections_total", "result", "relayed",                             \

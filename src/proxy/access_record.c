@@ -137,7 +137,9 @@ static struct str protocol(uint8_t version)
         return STR("TCP");
     if (version == 10)
         return STR("HTTP/1.0");
-    return version == 20 ? STR("HTTP/2.0") : STR("HTTP/1.1");
+    if (version < 20)
+        return STR("HTTP/1.1");
+    return version == 20 ? STR("HTTP/2.0") : STR("HTTP/3.0");
 }
 
 /* Writes the time without a fraction: 2026-11-22T06:03:43, or in Common Log Format

@@ -163,12 +163,13 @@ static void add_attempt(struct writer *w, const struct proxy_spans *t, const str
 static void add_request(struct writer *w, const struct proxy_spans *t)
 {
     const char *http1 = t->version == HTTP_1_0 ? "1.0" : "1.1";
+    const char *later = t->version == HTTP_2 ? "2" : "3";
     add_method(w, t->method);
     add_server(w, t->host, t->secure);
     string_attribute(w, "url.scheme", t->secure ? STR("https") : STR("http"));
     string_attribute(w, "url.path", t->path);
     string_attribute(w, "http.route", t->pattern);
-    string_attribute(w, "network.protocol.version", str_of(t->version == HTTP_2 ? "2" : http1));
+    string_attribute(w, "network.protocol.version", str_of(t->version < HTTP_2 ? http1 : later));
     string_attribute(w, "client.address", t->client);
     string_attribute(w, "dgate.request_id", t->id);
     string_attribute(w, "dgate.namespace", t->ns);

@@ -70,7 +70,7 @@ struct http_headers {
 };
 
 /* Versions as major * 10 + minor. */
-enum { HTTP_1_0 = 10, HTTP_1_1 = 11, HTTP_2 = 20 };
+enum { HTTP_1_0 = 10, HTTP_1_1 = 11, HTTP_2 = 20, HTTP_3 = 30 };
 
 enum { HTTP_LENGTH_UNKNOWN = -1 };
 

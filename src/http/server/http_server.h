@@ -85,6 +85,13 @@ struct http_server_stats {
     uint64_t handshakes; /* completed TLS handshakes */
     uint64_t handshakes_failed;
     uint64_t handshake_failures[TLS_FAILURES_COUNT]; /* the same, by reason */
+    uint64_t http3_requests;                         /* included in requests */
+    uint64_t http3_flooded;
+    uint64_t quic_retries; /* these four: packets sent without a connection */
+    uint64_t quic_resets;
+    uint64_t quic_versions;
+    uint64_t quic_closes;
+    uint64_t quic_migrations;
     uint32_t connections;
     uint32_t exchanges;
 };

@@ -41,6 +41,7 @@ struct tls_context {
     BIO_METHOD *method;
     struct tls_server_options server;
     struct tls_tickets tickets;
+    struct tls_tickets quic_tickets;
     EVP_CIPHER *ticket_cipher; /* cached: OpenSSL would fetch it on every use */
     bool has_system_ca;        /* the system's CA bundle is loaded */
     bool is_buffering;         /* records go to the connection, not to the shared buffer */
@@ -149,16 +150,18 @@ static int on_ticket(SSL *s, unsigned char name[16], unsigned char *iv, EVP_CIPH
                      EVP_MAC_CTX *mac, int encrypting)
 {
     struct tls_context *c = SSL_CTX_get_app_data(SSL_get_SSL_CTX(s));
+    const struct tls *t = SSL_get_app_data(s);
+    struct tls_tickets *tickets = t->quic != NULL ? &c->quic_tickets : &c->tickets;
     struct tls_ticket_key key;
     bool old = false;
     char sha256[] = "SHA256";
     const int64_t now_s = time(NULL);
     if (encrypting) {
-        tls_tickets_current(&c->tickets, now_s, &key);
+        tls_tickets_current(tickets, now_s, &key);
         memcpy(name, key.name, sizeof(key.name));
         if (RAND_bytes(iv, EVP_CIPHER_get_iv_length(c->ticket_cipher)) != 1)
             return -1;
-    } else if (!tls_tickets_find(&c->tickets, now_s, name, &key, &old)) {
+    } else if (!tls_tickets_find(tickets, now_s, name, &key, &old)) {
         return 0;
     }
     const OSSL_PARAM params[] = {
@@ -216,6 +219,7 @@ struct tls_context *tls_context_for_server(const struct tls_server_options *opti
     assert(options->ticket_secret.len <= sizeof(c->tickets.secret));
     memcpy(c->tickets.secret, options->ticket_secret.p, options->ticket_secret.len);
     c->tickets.len = options->ticket_secret.len;
+    tls_tickets_branch(&c->tickets, STR("quic"), &c->quic_tickets);
     c->ticket_cipher = EVP_CIPHER_fetch(NULL, "AES-256-CBC", NULL);
     assert(c->ticket_cipher != NULL);
     tls_sni_set(c->ssl, &c->server);
@@ -270,6 +274,7 @@ void tls_context_destroy(struct tls_context *c)
     BIO_meth_free(c->method);
     EVP_CIPHER_free(c->ticket_cipher);
     OPENSSL_cleanse(&c->tickets, sizeof(c->tickets));
+    OPENSSL_cleanse(&c->quic_tickets, sizeof(c->quic_tickets));
     free(c);
 }
 
@@ -297,6 +302,17 @@ struct tls *tls_accept(struct tls_context *c, struct sock *s, struct str early)
     const bool added = early.len == 0 || buf_add(&t->early, early);
     assert(added);
     (void)added;
+    return t;
+}
+
+struct tls *tls_accept_quic(struct tls_context *c, const struct tls_name_filter *names)
+{
+    struct tls *t = mem_alloc(sizeof(*t));
+    *t = (struct tls){.ssl = SSL_new(c->ssl), .context = c, .quic = names};
+    assert(t->ssl != NULL);
+    (void)SSL_set_app_data(t->ssl, t);
+    (void)SSL_set_min_proto_version(t->ssl, TLS1_3_VERSION);
+    SSL_set_accept_state(t->ssl);
     return t;
 }
 

@@ -16,6 +16,12 @@ struct tls_context;
 struct tls_client_config;
 struct tls_client_ca;
 
+/* Decides which lowercase SNI names a QUIC handshake may have. accepts may be NULL: all. */
+struct tls_name_filter {
+    bool (*accepts)(void *user, uint16_t port, struct str name);
+    void *user;
+};
+
 struct tls {
     struct ssl_st *ssl;
     struct sock *sock;
@@ -39,6 +45,7 @@ struct tls {
     bool is_opaque;           /* server side: see tls_set_protocols() */
     unsigned char *protocols; /* those, in the wire format of ALPN; NULL: none */
     size_t protocols_len;
+    const struct tls_name_filter *quic; /* see tls_accept_quic(); NULL: over TCP */
     uint16_t port; /* server side: the listener's port, set before the handshake; 0: none */
     char *error;   /* an error that OpenSSL does not know about; NULL: none */
 };
@@ -87,6 +94,10 @@ void tls_context_destroy(struct tls_context *c); /* c may be NULL */
 /* Starts TLS as the server on a connected socket, which the caller keeps owning. early: bytes
  * already read from it; copied. Never returns NULL. */
 struct tls *tls_accept(struct tls_context *c, struct sock *s, struct str early);
+
+/* Starts TLS as the server of a QUIC connection. It has no socket: the caller drives ssl. Its
+ * session tickets are not valid over TCP. names is borrowed. Never returns NULL. */
+struct tls *tls_accept_quic(struct tls_context *c, const struct tls_name_filter *names);
 
 /* Server side, before the handshake: ALPN selects among these names instead of the versions of
  * HTTP, the first that the client offers. A client that offers only others is rejected. With n == 0,

@@ -3,6 +3,7 @@
 #include <openssl/ssl.h>
 #include <string.h>
 
+#include "base/mem.h"
 #include "codec/x509/certificate.h"
 #include "http/tls/tls_client_ca.h"
 
@@ -49,7 +50,13 @@ static int on_hello(SSL *s, int *alert, void *user)
     const struct tls_server_options *o = user;
     struct tls *t = SSL_get_app_data(s);
     char name[NAME_MAX_BYTES];
-    t->is_acme = is_acme_challenge(s);
+    t->is_acme = t->quic == NULL && is_acme_challenge(s);
+    if (t->quic != NULL && t->quic->accepts != NULL &&
+        !t->quic->accepts(t->quic->user, t->port, sni_name(s, name))) {
+        t->error = mem_strdup("this name is not served over HTTP/3");
+        *alert = SSL_AD_UNRECOGNIZED_NAME;
+        return SSL_CLIENT_HELLO_ERROR;
+    }
     if (t->is_acme || t->client_ca != NULL || o->client_ca == NULL)
         return SSL_CLIENT_HELLO_SUCCESS;
     struct tls_client_ca *client_ca = t->port != 0

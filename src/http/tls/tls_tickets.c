@@ -39,6 +39,17 @@ static const struct tls_ticket_key *key_of(struct tls_tickets *t, int64_t period
     return &t->cache[at].key;
 }
 
+void tls_tickets_branch(const struct tls_tickets *t, struct str purpose, struct tls_tickets *ret)
+{
+    unsigned int len = 0;
+    *ret = (struct tls_tickets){0};
+    const void *done = HMAC(EVP_sha256(), t->secret, (int)t->len, (const unsigned char *)purpose.p,
+                            purpose.len, (unsigned char *)ret->secret, &len);
+    assert(done != NULL);
+    (void)done;
+    ret->len = len;
+}
+
 void tls_tickets_current(struct tls_tickets *t, int64_t now_s, struct tls_ticket_key *ret)
 {
     *ret = *key_of(t, now_s / TLS_TICKETS_PERIOD_S);

@@ -29,6 +29,9 @@ struct tls_tickets {
     } cache[TLS_TICKETS_ACCEPTED]; /* cache, indexed by period and filled on demand */
 };
 
+/* Derives the keys for another purpose. Neither set accepts the other's tickets. */
+void tls_tickets_branch(const struct tls_tickets *t, struct str purpose, struct tls_tickets *ret);
+
 /* Returns the key that encrypts tickets at now_s. */
 void tls_tickets_current(struct tls_tickets *t, int64_t now_s, struct tls_ticket_key *ret);
 

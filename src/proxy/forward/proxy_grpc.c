@@ -55,7 +55,7 @@ enum proxy_action proxy_grpc_begin(struct proxy_request *r)
     r->grpc.kind = kind_of(r->down->request, &suffix);
     if (r->grpc.kind == GRPC_NONE)
         return PROXY_NEXT;
-    if (r->grpc.kind == GRPC_PLAIN && r->down->request->version == HTTP_2)
+    if (r->grpc.kind == GRPC_PLAIN && r->down->request->version >= HTTP_2)
         r->down->body_timeout_ms = proxy_grpc_idle_timeout_ms(r);
     buf_init(&r->grpc.decoded, TEXT_MAX);
     set_deadline(r);
@@ -322,7 +322,7 @@ static bool may_end_early(const struct proxy_request *r)
         head->status != 200 || head->no_body || head->content_length != HTTP_LENGTH_UNKNOWN)
         return false;
     if (g->kind == GRPC_PLAIN)
-        return x->request->version == HTTP_2;
+        return x->request->version >= HTTP_2;
     return g->scanned >= GRPC_WEB && grpc_frames_may_end(&g->frames) &&
            grpc_text_is_complete(&g->response_decoder);
 }

@@ -59,12 +59,15 @@ static bool is_additive(const struct http_header *f)
 static const struct http_header via_1_0 = CONST_HEADER("Via", HTTP_HEADER_VIA, "1.0 dgate");
 static const struct http_header via_1_1 = CONST_HEADER("Via", HTTP_HEADER_VIA, "1.1 dgate");
 static const struct http_header via_2 = CONST_HEADER("Via", HTTP_HEADER_VIA, "2 dgate");
+static const struct http_header via_3 = CONST_HEADER("Via", HTTP_HEADER_VIA, "3 dgate");
 
 static const struct http_header *via(uint8_t version)
 {
     if (version == HTTP_1_0)
         return &via_1_0;
-    return version == HTTP_2 ? &via_2 : &via_1_1;
+    if (version < HTTP_2)
+        return &via_1_1;
+    return version == HTTP_2 ? &via_2 : &via_3;
 }
 
 /* Returns true if a request header is forwarded. Headers addressed to the gateway are not. Headers

@@ -8,11 +8,11 @@
 #include "proxy/client_ip.h"
 #include "proxy/proxy_backend.h"
 
-/* An HTTP/2 client or a proxy may send the requests of several users over one connection. */
+/* A multiplexed connection, or that of a proxy, may carry the requests of several users. */
 static bool is_single_user(const struct proxy_request *r)
 {
     const struct http_head *head = r->down->request;
-    return head->version != HTTP_2 && !r->is_behind_proxy &&
+    return head->version < HTTP_2 && !r->is_behind_proxy &&
            http_head_find(&head->headers, HTTP_HEADER_X_FORWARDED_FOR) == NULL &&
            http_head_find(&head->headers, HTTP_HEADER_X_REAL_IP) == NULL &&
            http_head_find(&head->headers, HTTP_HEADER_FORWARDED) == NULL &&

@@ -137,7 +137,7 @@ void proxy_upload_drop_trailers(struct proxy_request *r)
 static bool is_chunked(const struct proxy_request *r)
 {
     const struct http_head *received = r->down->request;
-    return received->content_length == HTTP_LENGTH_UNKNOWN && received->version != HTTP_2 &&
+    return received->content_length == HTTP_LENGTH_UNKNOWN && received->version < HTTP_2 &&
            !r->upload.buffered && !r->upload.is_spooled;
 }
 

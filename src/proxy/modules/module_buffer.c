@@ -110,7 +110,7 @@ static struct body_growth describe(const struct proxy_request *r, const struct b
     return (struct body_growth){.len = buffer->len,
                                 .length = head->content_length,
                                 .max = max,
-                                .is_http2 = head->version == HTTP_2};
+                                .is_http2 = head->version >= HTTP_2};
 }
 
 static bool is_too_large(const struct body_growth *body)

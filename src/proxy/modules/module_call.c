@@ -15,7 +15,9 @@ struct str module_call_proto(uint8_t version)
 {
     if (version == HTTP_1_0)
         return STR("HTTP/1.0");
-    return version == HTTP_2 ? STR("HTTP/2.0") : STR("HTTP/1.1");
+    if (version < HTTP_2)
+        return STR("HTTP/1.1");
+    return version == HTTP_2 ? STR("HTTP/2.0") : STR("HTTP/3.0");
 }
 
 /* Makes the body that a module has read a buffered one, so that the request can start over. */

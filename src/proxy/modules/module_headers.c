@@ -31,7 +31,7 @@ static bool may_have_trailers(const struct proxy_request *r)
     if (r->upload.ended)
         return r->upload.trailers != NULL;
     return !head->no_body &&
-           (head->content_length == HTTP_LENGTH_UNKNOWN || head->version == HTTP_2);
+           (head->content_length == HTTP_LENGTH_UNKNOWN || head->version >= HTTP_2);
 }
 
 bool module_headers_claim(void *request, struct str name)

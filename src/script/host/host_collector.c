@@ -280,7 +280,8 @@ static JSValueRef open_collector(JSContextRef ctx, JSObjectRef function, JSObjec
     c->body = (struct body_growth){
         .length = length < (double)max ? (int64_t)length : (int64_t)max,
         .max = max,
-        .is_http2 = is_upload && str_eq(r->x->proto, STR("HTTP/2.0")),
+        .is_http2 = is_upload &&
+                    (str_eq(r->x->proto, STR("HTTP/2.0")) || str_eq(r->x->proto, STR("HTTP/3.0"))),
     };
     c->copies = (size_t)host_number(ctx, argc, argv, 4);
     c->is_upload = is_upload;

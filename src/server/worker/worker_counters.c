@@ -42,9 +42,16 @@ void worker_counters_publish(const struct worker_counters *c, struct scoreboard_
         [PROXY_COUNTER_CONNECTIONS_REFUSED] = h->overloaded,
         [PROXY_COUNTER_HANDSHAKES] = h->handshakes,
         [PROXY_COUNTER_HANDSHAKES_FAILED] = h->handshakes_failed,
-        [PROXY_COUNTER_CLIENT_REQUESTS_HTTP1] = h->requests - h->http2_requests,
+        [PROXY_COUNTER_CLIENT_REQUESTS_HTTP1] = h->requests - h->http2_requests - h->http3_requests,
         [PROXY_COUNTER_CLIENT_REQUESTS_HTTP2] = h->http2_requests,
         [PROXY_COUNTER_HTTP2_MISUSED] = h->flooded,
+        [PROXY_COUNTER_CLIENT_REQUESTS_HTTP3] = h->http3_requests,
+        [PROXY_COUNTER_HTTP3_MISUSED] = h->http3_flooded,
+        [PROXY_COUNTER_QUIC_RETRIES] = h->quic_retries,
+        [PROXY_COUNTER_QUIC_RESETS] = h->quic_resets,
+        [PROXY_COUNTER_QUIC_VERSIONS] = h->quic_versions,
+        [PROXY_COUNTER_QUIC_CLOSES] = h->quic_closes,
+        [PROXY_COUNTER_QUIC_MIGRATIONS] = h->quic_migrations,
 #define X(symbol, name) [PROXY_COUNTER_TLS_##symbol] = h->handshake_failures[TLS_FAILURES_##symbol],
         TLS_FAILURES(X)
 #undef X
