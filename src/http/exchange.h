@@ -139,6 +139,7 @@ struct exchange {
     /* Server side: upstream connections pinned to the client connection; NULL without one. */
     struct client_pins *pins;
     const char *server_name; /* server side: the client's SNI, valid until on_done; NULL: none */
+    const char *tls_cipher;  /* server side: see tls_cipher_name(); NULL without TLS */
     uint16_t listener_port;  /* server side: see http_server_accept_on(); 0: none */
     bool secure;             /* over TLS */
     bool lacks_sni;          /* server side, over TLS: the client sent no server name */

@@ -377,6 +377,7 @@ struct script_exchange {
     struct str host;
     bool secure;            /* the client uses HTTPS */
     struct str certificate; /* mTLS client certificate (DER); empty: none */
+    const char *tls_cipher; /* of the client's connection; never freed; NULL: no TLS */
     struct str proto;       /* "HTTP/1.1" */
     struct str remote_address;
     struct str country; /* never freed; empty: unknown */

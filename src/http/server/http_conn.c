@@ -129,6 +129,7 @@ void http_conn_set_client_info(struct http_conn *c, struct exchange *x)
     x->pins = &c->pins;
     x->listener_port = c->port;
     x->server_name = c->secure ? tls_server_name(c->wire.tls) : NULL;
+    x->tls_cipher = c->secure ? tls_cipher_name(c->wire.tls) : NULL;
     x->lacks_sni = c->secure && x->server_name == NULL;
     x->client_ca = has_client_ca ? c->wire.tls->client_ca : NULL;
     x->certificate = has_client_ca ? tls_client_certificate(c->wire.tls) : (struct str){0};

@@ -503,6 +503,11 @@ const char *tls_server_name(const struct tls *t)
     return SSL_get_servername(t->ssl, TLSEXT_NAMETYPE_host_name);
 }
 
+const char *tls_cipher_name(const struct tls *t)
+{
+    return SSL_get_cipher_name(t->ssl);
+}
+
 bool tls_is_for_host(const struct tls *t, struct str host)
 {
     if (t == NULL)

@@ -122,6 +122,10 @@ bool tls_negotiated_http2(const struct tls *t);
 /* Server side: returns the name that the client sent in SNI, or NULL. */
 const char *tls_server_name(const struct tls *t);
 
+/* Returns OpenSSL's name of the negotiated cipher suite, which is never freed. The suites of TLS 1.3
+ * begin with "TLS_". */
+const char *tls_cipher_name(const struct tls *t);
+
 /* Server side: returns true if the client sent this host in SNI, or sent no SNI. t may be NULL. */
 bool tls_is_for_host(const struct tls *t, struct str host);
 

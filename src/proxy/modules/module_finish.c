@@ -70,6 +70,7 @@ void module_finish_prepare(struct proxy_request *r, struct script_run *run)
         .host = copy(f, x->host),
         .secure = x->secure,
         .certificate = copy(f, x->certificate),
+        .tls_cipher = x->tls_cipher,
         .proto = x->proto,
         .remote_address = copy(f, x->remote_address),
         .country = x->country,

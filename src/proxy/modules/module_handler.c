@@ -115,6 +115,7 @@ bool module_handler_begin(struct module_handler *h, const struct http_headers *h
         .host = head->authority,
         .secure = client_ip_secure(r),
         .certificate = proxy_mtls_certificate(r),
+        .tls_cipher = r->down->tls_cipher,
         .proto = module_call_proto(head->version),
         .remote_address = client_ip_address(r),
         .country = client_country_code(r),

@@ -43,6 +43,7 @@ struct parent {
     struct str certificate;
     struct tls_identity *identity; /* owned; NULL without a certificate */
     char *server_name;             /* owned; NULL: no SNI */
+    const char *tls_cipher;
     uint16_t listener_port;
     bool secure;
     bool lacks_sni;
@@ -141,6 +142,7 @@ static bool serve(void *user, struct exchange *x)
     x->listener_port = p->listener_port;
     x->secure = p->secure;
     x->lacks_sni = p->lacks_sni;
+    x->tls_cipher = p->tls_cipher;
     x->client_ca = p->client_ca;
     x->certificate = p->certificate;
     x->tls_identity = p->identity;
@@ -201,6 +203,7 @@ static bool copy_request(struct parent *p, const struct proxy_request *r)
     p->listener_port = x->listener_port;
     p->secure = x->secure;
     p->lacks_sni = x->lacks_sni;
+    p->tls_cipher = x->tls_cipher;
     p->server_name = x->server_name != NULL ? mem_strdup(x->server_name) : NULL;
     p->identity = tls_identity_copy(x->tls_identity);
     /* If the domain's CA has changed since the handshake, the subrequest is misdirected. */

@@ -132,6 +132,7 @@ static bool fill_exchange(struct proxy_request *r)
     x->host = head->authority;
     x->secure = client_ip_secure(r);
     x->certificate = proxy_mtls_certificate(r);
+    x->tls_cipher = r->down->tls_cipher;
     x->proto = module_call_proto(head->version);
     x->remote_address = client_ip_address(r);
     x->country = client_country_code(r);
