@@ -90,6 +90,14 @@ enum node_cache_result node_cache_delete(struct node_cache *c, uint64_t hash, st
 /* Deletes the values whose hash has this owner tag. It skips a shard that stays locked. */
 void node_cache_delete_owner(struct node_cache *c, uint32_t owner);
 
+/* Runs under a shard's lock. Returns true to delete the value. item->len is the value's size. */
+typedef bool (*node_cache_visit_fn)(void *user, const struct node_cache_item *item);
+
+/* Calls visit for each value whose hash has this owner tag, also for expired ones. Returns false if
+ * it has skipped a shard that stays locked. */
+bool node_cache_visit_owner(struct node_cache *c, uint32_t owner, node_cache_visit_fn visit,
+                            void *user);
+
 /* Totals over all shards. They are not an atomic snapshot. */
 struct node_cache_stats {
     uint64_t hits;

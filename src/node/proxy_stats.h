@@ -53,6 +53,12 @@
     X(CACHE_HIT, "dgate_http_cache_requests_total", "result", "hit", NULL)                         \
     X(CACHE_STALE, "dgate_http_cache_requests_total", "result", "stale", NULL)                     \
     X(CACHE_CHECKED, "dgate_http_cache_requests_total", "result", "checked", NULL)                 \
+    X(CACHE_API_HIT, "dgate_cache_api_calls_total", "result", "hit",                               \
+      "Calls of match() and put() of the modules' Cache API, by result.")                          \
+    X(CACHE_API_MISS, "dgate_cache_api_calls_total", "result", "miss", NULL)                       \
+    X(CACHE_API_STORED, "dgate_cache_api_calls_total", "result", "stored", NULL)                   \
+    X(CACHE_API_UNCACHEABLE, "dgate_cache_api_calls_total", "result", "uncacheable", NULL)         \
+    X(CACHE_API_TOO_LARGE, "dgate_cache_api_calls_total", "result", "too_large", NULL)             \
     X(MIRRORED, "dgate_mirrored_requests_total", "result", "ok",                                   \
       "Mirrored requests, by result; dropped: too many in flight, the body was "                   \
       "too large, or no endpoint was usable.")                                                     \

@@ -20,6 +20,7 @@ struct http_client;
 struct loop;
 struct pubsub_hub;
 struct script_clock;
+struct script_http_cache;
 struct script_metrics;
 struct script_vm;
 struct script_bindings;
@@ -231,6 +232,7 @@ struct script_host {
     bool (*cache_set)(void *user, struct str ns, struct str key, struct str value, double ttl_s,
                       struct err *e);
     bool (*cache_delete)(void *user, struct str ns, struct str key); /* true if it existed */
+    struct script_http_cache *http_cache; /* for the Cache API; borrowed; NULL: not available */
     struct script_metrics *metrics; /* for dgate/metrics; borrowed; NULL: nothing is recorded */
     struct pubsub_hub *pubsub;      /* for dgate/pubsub; borrowed; NULL: not available */
     /* Names of the environment variables that modules may read. Borrowed; NULL: none. */
@@ -339,6 +341,9 @@ struct script_fetch_observer {
     void (*end)(void *user, void *call, uint16_t status, struct str error);
     /* A module has used a topic of dgate/pubsub. action is a literal, such as "publish". */
     void (*topic)(void *user, const char *action, struct str topic);
+    /* Records a step without a duration. type, phase and outcome are literals. */
+    void (*step)(void *user, const char *type, const char *phase, struct str name,
+                 const char *outcome);
 };
 
 /* The exhausted resource for which the worker rejected an operation of a module. */

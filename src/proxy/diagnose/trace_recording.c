@@ -382,7 +382,10 @@ static void on_fetch_end(void *user, void *call, uint16_t status, struct str err
     s->end_ns = now_mono_ns();
 }
 
-static const struct script_fetch_observer fetch_observer = {on_fetch_begin, on_fetch_end};
+static const struct script_fetch_observer fetch_observer = {
+    .begin = on_fetch_begin,
+    .end = on_fetch_end,
+};
 
 void trace_recording_before(struct proxy_request *r)
 {
