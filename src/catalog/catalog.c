@@ -431,6 +431,8 @@ static void declare(struct catalog *c, struct ns_entry *s, struct model_resource
     s->view.policy = policy_create(c->options.policies, ns, NULL);
     model_destroy(s->declared);
     s->declared = r;
+    if (c->options.on_namespace != NULL)
+        c->options.on_namespace(c->options.user);
 }
 
 static void count_listeners(struct catalog *c)
@@ -630,6 +632,12 @@ struct catalog_namespace *catalog_get_namespace(const struct catalog *c, struct 
 {
     struct ns_entry *s = entry_find(c, name);
     return s != NULL ? &s->view : NULL;
+}
+
+const struct model_namespace *catalog_namespace_model(const struct catalog *c, struct str name)
+{
+    const struct ns_entry *s = entry_find(c, name);
+    return s != NULL && s->declared != NULL ? &s->declared->namespace : NULL;
 }
 
 bool catalog_find_owner(const struct catalog *c, struct str host, struct catalog_namespace **owner)

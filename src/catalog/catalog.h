@@ -34,6 +34,9 @@ struct catalog_options {
     const struct policy_table *policies;
     uint32_t worker; /* this worker's index among workers; each starts its rotations elsewhere */
     uint32_t workers;
+    /* Called in the midst of an update that changes or removes a namespace. May be NULL. */
+    void (*on_namespace)(void *user);
+    void *user;
 };
 
 /* vm is borrowed. Programs are linked on first use, which keeps updates cheap. */
@@ -94,6 +97,9 @@ const char *catalog_namespace_name(struct catalog_namespace *view);
 
 /* Returns a namespace by name, or NULL. */
 struct catalog_namespace *catalog_get_namespace(const struct catalog *c, struct str name);
+
+/* Returns the resource of a namespace, borrowed until the next update, or NULL. */
+const struct model_namespace *catalog_namespace_model(const struct catalog *c, struct str name);
 
 /* Sets *owner to the namespace whose domain claims host, or NULL; the pattern "*" claims none.
  * Returns false if the work limit leaves that undecided. */

@@ -129,15 +129,17 @@ struct config_limits {
     int64_t fetch_connect_timeout_ms;
     int64_t fetch_idle_timeout_ms; /* for the response headers, and between body bytes */
     int64_t fetch_header_max;
-    int64_t module_timers;     /* per request */
-    int64_t module_wait_until; /* requests per worker that continue after their response */
-    int64_t module_log_lines;  /* per second and worker */
-    int64_t module_log_rate;   /* per second, module and worker */
-    int64_t module_log_keep;   /* lines per module, in the control process */
-    int64_t module_log_bytes;  /* across all modules */
-    int64_t event_streams;     /* of the admin API */
-    int64_t module_raise_max;  /* factor by which a module may raise its own limits */
-    int64_t module_kills_max;  /* worker kills before a route's modules are disabled; 0: never */
+    int64_t module_timers;         /* per request */
+    int64_t module_sockets;        /* per namespace and worker */
+    int64_t module_socket_idle_ms; /* 0: no limit */
+    int64_t module_wait_until;     /* requests per worker that continue after their response */
+    int64_t module_log_lines;      /* per second and worker */
+    int64_t module_log_rate;       /* per second, module and worker */
+    int64_t module_log_keep;       /* lines per module, in the control process */
+    int64_t module_log_bytes;      /* across all modules */
+    int64_t event_streams;         /* of the admin API */
+    int64_t module_raise_max;      /* factor by which a module may raise its own limits */
+    int64_t module_kills_max; /* worker kills before a route's modules are disabled; 0: never */
     int64_t module_kills_window_ms;
     int64_t module_stops_max; /* calls stopped by a limit, likewise; 0: never */
     int64_t module_stops_window_ms;
@@ -341,7 +343,8 @@ struct config {
         char *init_set; /* the set that owns init_resources; "": none */
         bool strict_mode;
         bool disable_private_ips;
-        struct model_strings unix_sockets; /* rules of codec/socket_path.h */
+        struct model_strings unix_sockets;    /* rules of codec/socket_path.h */
+        struct model_strings allowed_sockets; /* scoped rules of codec/destination.h */
     } proxy;
 
     struct {

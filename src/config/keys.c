@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/container.h"
+#include "codec/destination.h"
 #include "codec/http/trusted_proxies.h"
 #include "codec/socket_path.h"
 #include "config/address.h"
@@ -202,6 +203,10 @@ const struct keys_key keys_all[] = {
         .check = socket_path_check_rule,
         .doc = "Unix sockets that services may connect to, each as NAMESPACE:PATH; the namespace "
                "and the last segment of the path may be *"),
+    KEY("proxy.allowed_sockets", KEYS_STRINGS, proxy.allowed_sockets, .max = DESTINATION_RULE_MAX,
+        .check = destination_check_scoped_rule,
+        .doc = "destinations to which modules may open TCP connections, besides allowedSockets of "
+               "their namespace, each as NAMESPACE:HOST:PORT; the namespace may be *"),
     KEY("proxy.module_env", KEYS_STRINGS, proxy.module_env, .max = MODEL_NAME_MAX,
         .check = text_checks_variable,
         .doc = "environment variables that modules see in process.env"),
@@ -769,6 +774,10 @@ const struct keys_key keys_all[] = {
     SIZE(fetch_header_max, BYTES, 64 * KIB, KIB, MIB,
          "maximum total header size of a fetch() response"),
     NUMBER(module_timers, 100, 0, 10000, "maximum active timers per request"),
+    NUMBER(module_sockets, 256, 0, 65536,
+           "maximum open TCP connections of modules per namespace and worker"),
+    TIME(module_socket_idle_ms, 300 * SECOND, 0, 24 * HOUR,
+         "idle timeout of a module's TCP connection without setKeepAlive(); 0: none"),
     NUMBER(module_wait_until, 1000, 0, MIB,
            "maximum requests per worker with ctx.waitUntil() work pending after the "
            "response"),

@@ -5,6 +5,7 @@
 #include "base/container.h"
 #include "base/time_units.h"
 #include "codec/cron.h"
+#include "codec/destination.h"
 #include "codec/http/trusted_proxies.h"
 #include "codec/json/json.h"
 #include "model/backends.h"
@@ -250,6 +251,17 @@ static const struct fields_field namespace_fields[] = {
      .since = 5,
      .doc = "host patterns that its domains must stay within; only global admins change it; "
             "omitted: unchanged; empty: any host"},
+    {.name = "allowedSockets",
+     .alias = "allowed_sockets",
+     .type = FIELDS_STRINGS,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_UNIQUE | FIELDS_KEEP_IF_OMITTED,
+     AT(namespace.allowed_sockets),
+     .max = DESTINATION_RULE_MAX,
+     .check = destination_check_rule,
+     .since = 13,
+     .doc = "destinations, as HOST:PORT, to which its modules may open TCP connections; only "
+            "global admins change it; omitted: unchanged; empty: none"},
     {.name = "rateLimits",
      .alias = "rate_limits",
      .type = FIELDS_JSON,
@@ -1031,6 +1043,8 @@ static const struct fields_field module_fields[] = {
      .since = 9,
      .doc = "route: each route has its own instance of the module, with its own top-level "
             "variables; namespace: all routes share one"},
+    BOOL_FIELD("background", NULL, module.background, .output = FIELDS_OMIT_EMPTY, .since = 13,
+               .doc = "its timers outlive their request, and end with the module's instance"),
     MODULE_LIMIT_FIELD("cpu", "limits.cpu_ms", cpu_ns, FIELDS_DURATION, NS_PER_HOUR,
                        "CPU time limit of one call; 0: limits.module_cpu_ms"),
     MODULE_LIMIT_FIELD("wall", "limits.wall_ms", wall_ns, FIELDS_DURATION, NS_PER_HOUR,

@@ -85,6 +85,7 @@ struct model_namespace {
     struct model_strings modules;       /* for all its routes (model/namespace_modules.h) */
     json_t *module_options;             /* as in a route, like the next */
     json_t *given_options;
+    struct model_strings allowed_sockets; /* rules of codec/destination.h */
     struct model_strings tags;
 };
 
@@ -385,10 +386,11 @@ struct model_module_limits {
 struct model_module {
     char *name;
     char *ns;
-    char *payload; /* the source in base64 */
-    int64_t type;  /* enum model_module_type */
-    int64_t api;   /* enum model_module_api */
-    int64_t scope; /* enum model_module_scope */
+    char *payload;   /* the source in base64 */
+    int64_t type;    /* enum model_module_type */
+    int64_t api;     /* enum model_module_api */
+    int64_t scope;   /* enum model_module_scope */
+    bool background; /* its timers outlive their request */
     struct model_module_limits limits;
     char *version_of;   /* the stable module that this one is a canary of; "": none */
     int64_t share;      /* of callers that get the canary (model/scalar.h) */

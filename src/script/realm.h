@@ -53,6 +53,7 @@ struct realm {
     struct ilist detached;
     uint32_t detached_count;
     bool needs_sweep; /* a request has ended since the last housekeeping */
+    bool has_sockets; /* its modules have opened a socket */
     struct script_share share;
     uint64_t last_use; /* higher: used more recently */
     bool is_busy;      /* scratch value of realm_eviction.c */

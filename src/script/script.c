@@ -41,6 +41,8 @@ struct str script_function_name(enum script_function f)
         return STR("cleanup");
     case SCRIPT_SCHEDULED:
         return STR("scheduled");
+    case SCRIPT_BACKGROUND:
+        return STR("(background)");
     case SCRIPT_TOP_LEVEL:
         return STR("(top-level code)");
     default:

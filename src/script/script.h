@@ -28,6 +28,7 @@ struct script_program;
 struct script_log_fields;
 struct script_quotas;
 struct script_run;
+struct tcp_client_pool;
 
 /* Module limits: symbol, and name in errors, logs and metrics. */
 #define SCRIPT_LIMITS(X)                                                                           \
@@ -162,6 +163,7 @@ enum script_function {
     SCRIPT_PRESENT = 13, /* of a DNS provider, like the next */
     SCRIPT_CLEANUP = 14,
     SCRIPT_SCHEDULED = 15,
+    SCRIPT_BACKGROUND = 20, /* not a function: see script_background.h */
 };
 
 /* Returns true for the functions that a request waits for, and that may reject it. */
@@ -241,6 +243,7 @@ struct script_host {
     struct body_budget *bodies;
     uint64_t body_wait_ms; /* how long a body waits for that budget; 0: it does not wait */
     const struct fetch_options *fetch; /* read when the VM is created; NULL: modules cannot fetch */
+    struct tcp_client_pool *sockets;   /* borrowed; NULL: modules cannot open sockets */
 };
 
 /* A body that modules may read and replace. */

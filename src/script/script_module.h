@@ -11,6 +11,7 @@ struct script_module {
     size_t name_len;
     struct script_code *code; /* a reference; NULL once the program has left its realm */
     bool is_shared;           /* its scope is the namespace */
+    bool has_background;      /* its timers outlive their request */
     bool starts_once;         /* its top-level code awaits, and other routes may share the result */
     char *options;            /* on this route, as JSON; NULL: none */
     bool reads_request;       /* it needs that body buffered, with those options */

@@ -2,6 +2,8 @@
 #ifndef SCRIPT_SCRIPT_PENDING_H
 #define SCRIPT_SCRIPT_PENDING_H
 
+#include <stdint.h>
+
 #include "base/ilist.h"
 
 struct script_pending;
@@ -12,6 +14,9 @@ struct script_pending_kind {
     /* Delivers a result that arrived while JavaScript was running, after JavaScript has
      * returned. */
     void (*settle)(struct script_pending *p);
+    /* Returns true if a worker that drains should wait for this operation of a background, at most
+     * until deadline_ms. NULL: always. */
+    bool (*is_busy)(struct script_pending *p, uint64_t deadline_ms);
 };
 
 struct script_pending {

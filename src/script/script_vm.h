@@ -23,6 +23,7 @@
 struct vm_entry;
 struct fetch_pool;
 struct host_fetch;
+struct script_backgrounds;
 
 /* Entry of the handle table, which maps handles to runs. */
 struct script_slot {
@@ -75,6 +76,7 @@ struct script_vm {
     uint32_t detached_count;
     void (*on_idle)(void *user); /* called once when no detached run is left; may be NULL */
     void *idle_user;
+    struct script_backgrounds *backgrounds; /* NULL until the first one */
     /* of script_pending: reads whose data arrived while JavaScript ran */
     struct ilist streams_ready;
     struct loop_task deferred; /* processes the lists above */

@@ -35,7 +35,7 @@ enum system_entries_kind { /* Name -> value of each kind: */
                            /* node -> {"revision": n} that it serves; "": a barrier request
                             * (apply_barrier.c) */
                            SYSTEM_ENTRIES_SERVING,
-                           /* node -> {"hash": text} of its last init_resources
+                           /* node -> {"hash": text} of its last init_resources, and its "ports"
                             * (server/init/init_node.c) */
                            SYSTEM_ENTRIES_INIT_HASH,
                            /* a module's store key -> see server/jobs/schedule_state.h */

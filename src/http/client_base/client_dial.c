@@ -227,6 +227,8 @@ static const char *deny_reason(const struct client_dial *d, const union resolver
         ip_address_is_link_local(&ip))
         return "a link-local address (kubernetes.enabled)";
     const char *reason = protected_listener_deny_reason(d->target.deny, &a->any);
+    if (reason == NULL && d->owner.deny_reason != NULL)
+        reason = d->owner.deny_reason(d->owner.user, &a->any);
     return reason != NULL ? reason : protected_listener_deny_reason(o->deny_listeners, &a->any);
 }
 

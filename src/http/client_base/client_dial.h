@@ -43,6 +43,8 @@ struct client_dial_owner {
     /* Callback of the wire's socket. It must call client_dial_ready() during the dial. */
     void (*on_ready)(struct sock *s);
     client_dial_fn done;
+    /* Returns why the owner must not connect to that address, or NULL. May be NULL. */
+    const char *(*deny_reason)(void *user, const struct sockaddr *to);
     void *user;
 };
 

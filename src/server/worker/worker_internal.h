@@ -34,6 +34,7 @@ struct worker {
     struct catalog *catalog;
     struct replica *replica;
     struct script_vm *vm;
+    struct tcp_client_pool *sockets; /* of modules */
     struct resolver *resolver;
     struct descriptors *descriptors;
     struct http_client *client;
