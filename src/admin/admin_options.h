@@ -172,8 +172,8 @@ struct admin_options {
     const struct policy_table *policies; /* for route explanations; borrowed */
     unsigned path_flags;                 /* the proxy's url_path_flags */
     unsigned ambiguity_options;          /* and its path_ambiguity_option flags */
-    /* Returns a new object: the configuration for modules in the workbench. */
-    json_t *(*module_config)(void *user);
+    /* Returns a new object: the configuration for modules of ns in the workbench. */
+    json_t *(*module_config)(void *user, struct str ns);
     /* Returns the listeners that modules may not reach: a new array of "ADDRESS:PORT". */
     json_t *(*module_listeners)(void *user);
     /* Returns a new array with the state of each listener on this node. May be NULL. */

@@ -148,12 +148,14 @@ struct change_options {
     bool default_namespace; /* "default" exists implicitly (disable_default_namespace is unset) */
     bool has_kubernetes;    /* services may use discover.kubernetes */
     bool has_geoip_file;
-    const struct model_strings *directories; /* see model/directories.h; borrowed; NULL: none */
+    const struct model_strings *directories;     /* see model/directories.h; borrowed; NULL: none */
+    const struct model_strings *wasm_namespaces; /* see model/module_wasm.h; likewise */
     uint32_t conflict_retries;
     uint32_t pending_max; /* maximum of pending changes; further ones fail with UNAVAILABLE */
     /* Size limits in bytes; exceeding one is INVALID. */
     size_t source_max;                     /* a module's source, at most MODEL_SOURCE_MAX */
     size_t compiled_max;                   /* its compiled form, as JSON */
+    size_t wasm_max;                       /* its WebAssembly files */
     size_t document_max;                   /* a document's data, as JSON */
     size_t schema_max;                     /* a collection's schema, as JSON */
     struct socket_path_rules unix_sockets; /* those that services may name; borrowed */

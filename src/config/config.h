@@ -146,6 +146,8 @@ struct config_limits {
     int64_t module_backoff_ms; /* first pause of the circuit breaker; 0: unlimited */
     int64_t module_source_max;
     int64_t module_compiled_max;
+    int64_t module_wasm_max;       /* all WebAssembly files of a module */
+    int64_t module_wasm_memory_mb; /* per module and worker */
     int64_t compile_timeout_ms;
     int64_t compiler_idle_ms;
     int64_t compiler_memory_mb;
@@ -327,7 +329,8 @@ struct config {
         char *client_ip_header;               /* "": X-Forwarded-For */
         struct model_strings allow_list;      /* validated IP addresses and CIDR ranges */
         struct model_strings allowed_domains;
-        struct model_strings module_env; /* environment variables visible to modules */
+        struct model_strings module_env;      /* environment variables visible to modules */
+        struct model_strings wasm_namespaces; /* names or "*" */
         struct model_strings redirect_https;
         int64_t redirect_https_port;         /* 0: that of tls */
         struct model_strings listener_ports; /* validated: "8443" or "9000-9099" */

@@ -90,6 +90,11 @@ enum err_code text_checks_header_value(struct str text, struct err *e)
     return ERR_OK;
 }
 
+enum err_code text_checks_namespace_rule(struct str text, struct err *e)
+{
+    return str_eq(text, STR("*")) ? ERR_OK : checks_name(text, e);
+}
+
 enum err_code text_checks_variable(struct str text, struct err *e)
 {
     bool valid = text.len > 0 && !(text.p[0] >= '0' && text.p[0] <= '9');

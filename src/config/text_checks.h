@@ -29,6 +29,9 @@ enum err_code text_checks_header_value(struct str text, struct err *e);
 /* An environment variable name: letters, digits and "_", not starting with a digit. */
 enum err_code text_checks_variable(struct str text, struct err *e);
 
+/* The name of a namespace, or "*". */
+enum err_code text_checks_namespace_rule(struct str text, struct err *e);
+
 /* The name of a header that may be added to responses: no framing or connection headers. */
 enum err_code text_checks_response_header(struct str text, struct err *e);
 

@@ -80,6 +80,7 @@ struct script_limits {
     uint32_t contexts_max; /* realms, above which idle ones are evicted; 0: unlimited */
     size_t buffers_max;    /* hard limit of all array buffers (jsc/heap_ledger.h); 0: none */
     uint64_t queue_ms;     /* backlog of a namespace above which it sheds load; 0: never */
+    size_t wasm_bytes;     /* WebAssembly memories and tables of one module */
 };
 
 /* State operations, as args -> result. Both are JSON, in the format of the module API. */
@@ -239,6 +240,8 @@ struct script_host {
     struct pubsub_hub *pubsub;      /* for dgate/pubsub; borrowed; NULL: not available */
     /* Names of the environment variables that modules may read. Borrowed; NULL: none. */
     const struct model_strings *environment;
+    /* Namespaces that may use WebAssembly (model/module_wasm.h). Borrowed; NULL: none. */
+    const struct model_strings *wasm_namespaces;
     /* For the bodies that modules collect, or send with fetch(). Borrowed; may be NULL. */
     struct body_budget *bodies;
     uint64_t body_wait_ms; /* how long a body waits for that budget; 0: it does not wait */

@@ -50,6 +50,7 @@ struct script_program {
     bool reads_request;
     bool reads_response;
     bool may_fetch_route;    /* the code of a module mentions ctx.fetchRoute() */
+    bool has_wasm;           /* a module has WebAssembly files */
     bool may_retry;          /* the same for ctx.retry() */
     bool may_read_json;      /* the same for readJson() */
     uint32_t finisher_count; /* modules with a requestFinished function */

@@ -300,7 +300,8 @@ static void add_config(struct admin_workbench *w, struct model_problems *problem
 {
     char file[2 * PATH_SIZE];
     struct buf text;
-    json_t *config = w->admin->options.module_config(w->admin->options.user);
+    json_t *config =
+        w->admin->options.module_config(w->admin->options.user, admin_request_ns(w->rq));
     buf_init(&text, CONFIG_MAX);
     if (!json_text_write(&text, config) || !write_file(w, "config.json", buf_str(&text)))
         model_problems_add(problems, "",

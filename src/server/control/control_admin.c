@@ -106,9 +106,10 @@ static struct admin_shared_state shared_state(const struct control *c)
     return (struct admin_shared_state){c->state.store, is_state_available, is_state_ready};
 }
 
-static json_t *module_config(void *user)
+static json_t *module_config(void *user, struct str ns)
 {
     const struct control *c = user;
+    (void)ns;
     return script_setup_config(c->launch->config);
 }
 
