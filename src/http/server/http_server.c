@@ -13,7 +13,8 @@ struct http_server {
     struct http_server_shared shared;
     struct http_server_options options;
     struct http_server_stats stats;
-    const uint32_t *others; /* connections of another server; NULL: none */
+    const uint32_t *others;                  /* connections of another server; NULL: none */
+    struct http_server_transport *transport; /* may be NULL */
     struct loop_task drained;
     void (*on_drained)(void *user);
     void *drained_user;
@@ -90,6 +91,13 @@ const struct http_server_options *http_server_share(struct http_server *s, const
     return &s->options;
 }
 
+struct http_server_shared *http_server_set_transport(struct http_server *s,
+                                                     struct http_server_transport *t)
+{
+    s->transport = t;
+    return &s->shared;
+}
+
 static void accept_connection(struct http_server *s, int fd, const struct sockaddr *peer,
                               struct http_conn_mode mode)
 {
@@ -135,6 +143,8 @@ void http_server_drain_port(struct http_server *s, uint16_t port)
         if (http_conn_of(n)->port == port)
             http_conn_drain(http_conn_of(n));
     }
+    if (s->transport != NULL && port != 0)
+        s->transport->drain(s->transport, port);
 }
 
 void http_server_retire(struct http_server *s, void (*done)(void *user), void *user)
@@ -151,6 +161,8 @@ void http_server_drain(struct http_server *s, void (*done)(void *user), void *us
     http_server_retire(s, done, user);
     ilist_for_each (n, &s->shared.connections)
         http_conn_drain(http_conn_of(n));
+    if (s->transport != NULL)
+        s->transport->drain(s->transport, 0);
 }
 
 void http_server_destroy(struct http_server *s)

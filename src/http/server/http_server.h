@@ -9,6 +9,7 @@
 struct loop;
 struct client_preface_list;
 struct http_server;
+struct http_server_shared;
 struct http_wire;
 struct sockaddr;
 struct tls_context;
@@ -143,6 +144,16 @@ void http_server_destroy(struct http_server *s);
  * Returns the options of s for that server to follow. */
 const struct http_server_options *http_server_share(struct http_server *s, const uint32_t *others);
 bool http_server_is_full(const struct http_server *s);
+
+/* Connections of this server that have no TCP socket (http/quic). */
+struct http_server_transport {
+    void (*drain)(struct http_server_transport *t, uint16_t port); /* port 0: all connections */
+};
+
+/* Sets the transport, which is borrowed; NULL removes it. Returns the state that its connections
+ * share with the others (http_conn.h). */
+struct http_server_shared *http_server_set_transport(struct http_server *s,
+                                                     struct http_server_transport *t);
 
 void http_server_stats_get(const struct http_server *s, struct http_server_stats *ret);
 
