@@ -14,6 +14,7 @@ struct script_limits script_setup_limits(const struct config_limits *l)
         .timers = (uint32_t)l->module_timers,
         .log_rate = (uint32_t)l->module_log_rate,
         .wait_until_max = (uint32_t)l->module_wait_until,
+        .websockets_max = (uint32_t)l->module_websockets,
         .raise_max = (uint32_t)l->module_raise_max,
         .cpu_ceiling_ms = (uint64_t)l->hang_cpu_ms * 2 / 3,
         .stops_max = (uint32_t)l->module_stops_max,

@@ -133,6 +133,7 @@ struct config_limits {
     int64_t module_sockets;        /* per namespace and worker */
     int64_t module_socket_idle_ms; /* 0: no limit */
     int64_t module_wait_until;     /* requests per worker that continue after their response */
+    int64_t module_websockets;     /* per namespace and worker */
     int64_t module_log_lines;      /* per second and worker */
     int64_t module_log_rate;       /* per second, module and worker */
     int64_t module_log_keep;       /* lines per module, in the control process */

@@ -784,6 +784,8 @@ const struct keys_key keys_all[] = {
     NUMBER(module_wait_until, 1000, 0, MIB,
            "maximum requests per worker with ctx.waitUntil() work pending after the "
            "response"),
+    NUMBER(module_websockets, 16384, 0, MIB,
+           "maximum WebSockets that the modules of a namespace have open in one worker"),
     NUMBER(module_log_lines, 1000, 0, MIB,
            "maximum log lines per second and worker, across all modules"),
     NUMBER(module_log_rate, 100, 1, 1000 * 1000,

@@ -167,6 +167,15 @@
     X(TCP_RECEIVED, "dgate_tcp_bytes_total", "direction", "received",                              \
       "Bytes that TCP routes received from clients and sent to them.")                             \
     X(TCP_SENT, "dgate_tcp_bytes_total", "direction", "sent", NULL)                                \
+    X(WEBSOCKET_RECEIVED, "dgate_module_websocket_messages_total", "direction", "received",        \
+      "WebSocket messages that modules received and sent.")                                        \
+    X(WEBSOCKET_SENT, "dgate_module_websocket_messages_total", "direction", "sent", NULL)          \
+    X(WEBSOCKET_INVALID, "dgate_module_websocket_failures_total", "reason", "protocol",            \
+      "WebSockets of modules that the gateway closed, by reason; slow: the send queue was full; "  \
+      "memory: limits.body_memory was.")                                                           \
+    X(WEBSOCKET_TOO_LARGE, "dgate_module_websocket_failures_total", "reason", "too_large", NULL)   \
+    X(WEBSOCKET_SLOW, "dgate_module_websocket_failures_total", "reason", "slow", NULL)             \
+    X(WEBSOCKET_NO_MEMORY, "dgate_module_websocket_failures_total", "reason", "memory", NULL)      \
     X(WEBSOCKETS, "dgate_websockets_total", NULL, "", "Opened WebSockets.")
 
 enum proxy_counter {

@@ -22,6 +22,7 @@ struct handler_cache;
 struct host_pattern;
 struct http_client;
 struct loop;
+struct module_websockets;
 struct node_series;
 struct proxy_request;
 struct script_stream_ops;
@@ -54,6 +55,7 @@ struct proxy {
     struct http_client *client;
     struct proxy_options options;
     bool has_client_limits;      /* the options set per-client limits: step CLIENT_LIMITS runs */
+    bool is_draining;            /* see proxy_drain() */
     uint32_t front_proxy_checks; /* requests that client_ip.c has checked for a front proxy */
     struct http_headers global_headers; /* from options.global_headers */
     struct http_headers tag_headers;    /* from options.tags */
@@ -76,6 +78,7 @@ struct proxy {
     void *policy_slots[POLICY_TYPES_MAX];  /* by id: policy_type.worker_create */
     struct fetch_pool *fetch_pool;         /* for identity providers; created on first use */
     struct handler_cache *handler_cache;   /* created on first use */
+    struct module_websockets *websockets;  /* likewise */
     struct node_series *series;            /* per-route statistics; NULL: disabled */
     const _Atomic uint32_t *active_traces; /* node_traces_active(); never NULL */
     uint32_t recordings;                   /* requests that are being recorded for them */

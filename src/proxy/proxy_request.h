@@ -259,6 +259,7 @@ struct proxy_flow {
     bool feeds_request;      /* the request body goes to a module */
     bool feeds_upstream;     /* the upstream's body goes to a module */
     bool is_watched;         /* the upstream's body goes to module_events.c */
+    bool is_websocket;       /* the client's messages go to a module (module_websocket.h) */
     bool upstream_abandoned; /* modules no longer wait for the upstream */
     bool is_body_rejected;   /* see script_stream_ops.reject_body */
     bool is_body_slow;

@@ -52,6 +52,7 @@ struct realm {
     /* Detached runs that hold a slot (script_wait_until.h), in eviction order. */
     struct ilist detached;
     uint32_t detached_count;
+    uint32_t websocket_count;
     bool needs_sweep; /* a request has ended since the last housekeeping */
     bool has_sockets; /* its modules have opened a socket */
     struct script_share share;

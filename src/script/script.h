@@ -29,6 +29,8 @@ struct script_log_fields;
 struct script_quotas;
 struct script_run;
 struct tcp_client_pool;
+struct websocket;
+struct websocket_stats;
 
 /* Module limits: symbol, and name in errors, logs and metrics. */
 #define SCRIPT_LIMITS(X)                                                                           \
@@ -72,6 +74,7 @@ struct script_limits {
     /* Server-wide settings that a module cannot override. */
     uint32_t wait_until_max; /* requests whose ctx.waitUntil() work outlives the response */
     uint32_t raise_max;      /* factor by which a module may raise the limits above; 0 means 1 */
+    uint32_t websockets_max; /* open WebSockets of a namespace */
     uint64_t cpu_ceiling_ms; /* upper bound for any module's cpu_ms; 0: none */
     uint64_t startup_ms;     /* CPU time of top-level code, if that is more than cpu_ms */
     uint64_t burst_ms;       /* burst allowance of a namespace (cpu_burst.h) */
@@ -325,6 +328,11 @@ struct script_stream_ops {
     /* Fails the request, because the body budget has rejected its body, or evicted it as slow. May
      * be NULL. */
     void (*reject_body)(void *user, bool is_slow);
+    /* Connects ws to the client (SCRIPT_REQUEST_BODY), once a 101 is sent, or to the upstream that
+     * has sent one. Returns NULL, or why that is not possible. May be NULL. */
+    const char *(*connect_websocket)(void *user, enum script_side side, struct websocket *ws);
+    /* Logs why a limit closes the request's WebSockets. May be called from the loop. */
+    void (*report_websocket)(void *user, const char *error);
 };
 
 /* The arguments of upstream().watchEvents(). The lists are JSON arrays of member names. */
@@ -359,6 +367,7 @@ enum script_shortage {
     SCRIPT_SHORTAGE_HEAP, /* room for a parsed body: see script_values.h */
     SCRIPT_SHORTAGE_FETCH_POOL,
     SCRIPT_SHORTAGE_DESCRIPTORS,
+    SCRIPT_SHORTAGE_WEBSOCKETS,
 };
 
 /* The arguments of ctx.reject(). The status and headers are those of the modules' response. */
@@ -492,6 +501,9 @@ bool script_vm_wants_restart(const struct script_vm *vm);
 /* Returns how often that limit was exceeded. */
 uint64_t script_vm_limit_hits(const struct script_vm *vm, enum script_limit limit);
 
+/* Returns the statistics of the modules' WebSockets, or NULL if vm is NULL. */
+const struct websocket_stats *script_vm_websocket_stats(const struct script_vm *vm);
+
 /* Returns the budget for parsed bodies (script_values.h), or NULL if there is none. */
 const struct body_budget *script_vm_values(const struct script_vm *vm);
 
@@ -573,6 +585,9 @@ enum script_body_need script_program_body_need(const struct script_program *p);
 
 /* Returns true if the code of a module mentions ctx.retry(). */
 bool script_program_may_retry(const struct script_program *p);
+
+/* Returns true if the code of a module may read the messages of a proxied WebSocket. */
+bool script_program_may_read_messages(const struct script_program *p);
 
 /* Returns true if the code of a module may wait for a promise of another request. */
 bool script_program_may_await(const struct script_program *p);

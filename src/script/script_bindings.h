@@ -23,6 +23,9 @@ struct script_bindings {
     void (*body_drop)(struct script_run *r);
     void (*body_detach)(struct script_run *r, const struct script_exchange *x);
     void (*body_end_waits)(struct script_run *r); /* host_collector_end_waits() */
+
+    /* host_websocket_stop() */
+    void (*websocket_stop)(struct script_run *r, enum script_status status, const char *error);
 };
 
 #endif

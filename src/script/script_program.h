@@ -53,6 +53,7 @@ struct script_program {
     bool has_wasm;           /* a module has WebAssembly files */
     bool may_retry;          /* the same for ctx.retry() */
     bool may_read_json;      /* the same for readJson() */
+    bool may_read_messages;  /* script_program_may_read_messages() */
     uint32_t finisher_count; /* modules with a requestFinished function */
 };
 

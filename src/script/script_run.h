@@ -77,6 +77,7 @@ struct script_run {
     bool is_end_queued;       /* see script_job_end() */
     bool has_entered;         /* JavaScript knows the request */
     bool is_background;       /* of a module instance, not a request: script_background.h */
+    bool has_websocket;       /* it has opened one */
     bool is_cancel_queued;    /* see script_job_cancel() */
     bool has_effects; /* it has written to the store or a quota, or fetched by an unsafe method */
     struct ilist_node detached_node; /* in the VM's detached runs */

@@ -6,6 +6,7 @@
 
 #include "base/hmap.h"
 #include "base/ilist.h"
+#include "http/websocket_stats.h"
 #include "io/loop.h"
 #include "io/timeout.h"
 #include "script/cpu_burst.h"
@@ -44,6 +45,7 @@ struct script_vm {
     struct fetch_pool *fetches;
     uint64_t limit_hits[SCRIPT_LIMIT_COUNT];
     uint64_t resets[SCRIPT_RESET_COUNT];
+    struct websocket_stats websockets;
     struct script_clock clock;
     struct script_queue queue;
     struct cpu_burst burst;

@@ -10,8 +10,10 @@
 #include "codec/http/http1.h"
 
 struct descriptors;
+struct exchange;
 struct fetch;
 struct fetch_pool;
+struct fetch_response;
 struct http_client;
 struct loop;
 struct protected_listener;
@@ -51,6 +53,9 @@ struct fetch_request {
     struct str ca_pem; /* replaces the system's CA bundle; may be empty */
     bool forbids_downgrade; /* a redirect from https to http fails */
     struct str raw_target;  /* replaces the URL's path and query, unchanged; may be empty */
+    /* Makes it a WebSocket handshake. After a valid 101 this event replaces all others: the fetch
+     * is freed when it returns, and the callee owns x. May be NULL. */
+    void (*on_websocket)(void *user, const struct fetch_response *r, struct exchange *x);
 };
 
 /* The final response head; valid during the event. */

@@ -88,6 +88,12 @@ static enum proxy_action fail_by_shortage(struct proxy_request *r, struct proxy_
         return module_memory_reject(r);
     if (shortage == SCRIPT_SHORTAGE_HEAP)
         return module_memory_reject_values(r);
+    if (shortage == SCRIPT_SHORTAGE_WEBSOCKETS) {
+        f->code = PROXY_CODE_MODULE_OVERLOADED;
+        f->message = "the modules of this namespace have too many WebSockets";
+        f->retry_after_s = 1;
+        return proxy_error_fail(r, f);
+    }
     const bool is_pool = shortage == SCRIPT_SHORTAGE_FETCH_POOL;
     f->code = is_pool ? PROXY_CODE_FETCH_OVERLOADED : PROXY_CODE_DESCRIPTORS_EXHAUSTED;
     f->message = is_pool ? "the connection pool of a module's fetch() is full; try again"

@@ -9,6 +9,7 @@
 
 struct module_events;
 struct module_retry;
+struct module_websocket;
 
 struct proxy_modules {
     struct proxy_request *request;
@@ -25,6 +26,7 @@ struct proxy_modules {
     uint8_t repeats;                           /* on a new instance, after a call was stranded */
     struct module_retry *saved;                /* NULL: the modules never retry */
     struct module_events *events;              /* NULL: the response is not watched */
+    struct module_websocket *websocket;        /* NULL: they use none of the request's */
     struct script_outcome outcome;
     enum script_shortage shortage; /* of that call */
     /* See module_memory.h. */

@@ -22,6 +22,9 @@ struct proxy *proxy_create(struct loop *loop, struct catalog *catalog, struct ht
  * destroying the HTTP client. */
 void proxy_destroy(struct proxy *p);
 
+/* Reports that the worker accepts no more connections. The WebSockets of modules then close. */
+void proxy_drain(struct proxy *p);
+
 /* An http_server_fn: user is the struct proxy. */
 void proxy_handle(void *user, struct exchange *x);
 
