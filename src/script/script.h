@@ -501,7 +501,7 @@ bool script_vm_wants_restart(const struct script_vm *vm);
 /* Returns how often that limit was exceeded. */
 uint64_t script_vm_limit_hits(const struct script_vm *vm, enum script_limit limit);
 
-/* Returns the statistics of the modules' WebSockets, or NULL if vm is NULL. */
+/* Returns the statistics of the modules' WebSockets. */
 const struct websocket_stats *script_vm_websocket_stats(const struct script_vm *vm);
 
 /* Returns the budget for parsed bodies (script_values.h), or NULL if there is none. */
