@@ -635,6 +635,26 @@ type DGateBlob = Blob;
 type DGateFile = File;
 
 /** A subset of Node.js's buffer module: the globals of the same names. */
+declare module "*.html" {
+    const text: string;
+    export default text;
+}
+
+declare module "*.txt" {
+    const text: string;
+    export default text;
+}
+
+declare module "*.sql" {
+    const text: string;
+    export default text;
+}
+
+declare module "*.bin" {
+    const bytes: ArrayBuffer;
+    export default bytes;
+}
+
 declare module "buffer" {
     export const Buffer: DGateBufferModule["Buffer"];
     export type Buffer = DGateBuffer;

@@ -30,7 +30,11 @@ static const char *const OPTIONS[] = {
     "--external:dgate/*",
     "--external:node:*",
     "--alias:process/browser=node:process",
-    "--minify-whitespace", /* names stay, for stack traces and for code that reads them */
+    "--loader:.html=text",
+    "--loader:.txt=text",
+    "--loader:.sql=text",
+    "--loader:.bin=binary", /* bundle_binary.h */
+    "--minify-whitespace",  /* names stay, for stack traces and for code that reads them */
     "--legal-comments=none",
     "--sourcemap=external",
     "--sources-content=false",
@@ -144,6 +148,34 @@ static bool is_jsx(const char *path)
     return str_ends(str_of(path), STR(".tsx")) || str_ends(str_of(path), STR(".jsx"));
 }
 
+static bool is_asset(const char *path)
+{
+    const char *extension = strrchr(path, '.');
+    bool found = false;
+    for (size_t i = 0; i < ARRAY_LEN(OPTIONS) && extension != NULL && !found; i++) {
+        const struct str option = str_of(OPTIONS[i]);
+        found = str_starts(option, STR("--loader:")) &&
+                str_eq(str_slice(option, strlen("--loader:"), str_index(option, '=', 0)),
+                       str_of(extension));
+    }
+    return found;
+}
+
+/* Returns true if esbuild changes the source itself. Invalid settings count, so that they are
+ * reported. */
+static bool is_transformed(const struct bundle_request *r, const struct bundle_settings *settings)
+{
+    struct model_problems problems = {0};
+    json_t *specifiers = specifiers_of(r);
+    bool found = !bundle_settings_check(settings, &problems) ||
+                 bundle_settings_defines_in(settings, r->source);
+    for (size_t i = 0; i < json_array_size(specifiers) && !found; i++)
+        found = bundle_settings_has_alias(settings, json_text_str(json_array_get(specifiers, i)));
+    json_decref(specifiers);
+    model_problems_finish(&problems);
+    return is_jsx(r->path) || (found && !str_starts(r->source, STR(BANNER)));
+}
+
 enum need {
     NEEDS_NOTHING,
     NEEDS_FILES, /* only imports of files, which may be imports of types */
@@ -157,13 +189,16 @@ static enum need need_of(const struct bundle_request *r)
         return NEEDS_NOTHING; /* standard input */
     char *folder = project_join(entry, "..");
     json_t *specifiers = specifiers_of(r);
-    enum need need = is_jsx(r->path) ? NEEDS_ESBUILD : NEEDS_NOTHING;
+    struct bundle_settings settings;
+    bundle_settings_read(folder, &settings);
+    enum need need = is_transformed(r, &settings) ? NEEDS_ESBUILD : NEEDS_NOTHING;
     for (size_t i = 0; i < json_array_size(specifiers) && need != NEEDS_ESBUILD; i++) {
         const char *name = json_string_value(json_array_get(specifiers, i));
         if (!module_source_is_reserved(str_of(name)) && !module_source_is_node(str_of(name)) &&
             !is_listed(r, name) && project_has_import(folder, name))
-            need = project_is_relative(name) ? NEEDS_FILES : NEEDS_ESBUILD;
+            need = project_is_relative(name) && !is_asset(name) ? NEEDS_FILES : NEEDS_ESBUILD;
     }
+    bundle_settings_finish(&settings);
     json_decref(specifiers);
     free(folder);
     free(entry);
@@ -259,6 +294,7 @@ static json_t *make_args(const struct bundle_job *j)
     for (size_t i = 0; i < ARRAY_LEN(OPTIONS); i++)
         (void)json_array_append_new(args, json_string(OPTIONS[i]));
     add_externals(j, args);
+    bundle_settings_add_args(&j->settings, args);
     add_output(j, args);
     return args;
 }
@@ -329,14 +365,16 @@ static bool run(const struct bundle_job *j, enum need need)
         return j->result->lacks_esbuild;
     if (!bundle_output_check_inputs(j, &inputs))
         return false;
-    const bool imports_only_types = inputs == 1 && !is_jsx(j->entry);
+    const bool imports_only_types = inputs == 1 && !is_transformed(j->request, &j->settings);
     return imports_only_types || bundle_output_take_code(j);
 }
 
 static char *find_root(const struct bundle_job *j)
 {
-    char *root = project_root(j->folder);
+    char *root = bundle_settings_root(&j->settings);
     const char *given = j->request->folder;
+    if (root == NULL)
+        root = project_root(j->folder);
     if (root == NULL)
         root = realpath(given != NULL && given[0] != '\0' ? given : ".", NULL);
     if (root != NULL && project_below(root, j->entry) != NULL)
@@ -398,10 +436,14 @@ bool bundle_make(const struct bundle_request *r, struct bundle *ret,
     }
     j.folder = project_join(j.entry, "..");
     j.names = find_names(&j);
+    bundle_settings_read(j.folder, &j.settings);
     j.root = find_root(&j);
     char *lock = project_join(j.root, "package-lock.json"); /* stands for node_modules */
     ret->inputs = json_pack("[o]", json_text_string(str_of(lock)));
-    const bool ok = run(&j, need);
+    if (j.settings.file != NULL)
+        (void)json_array_append_new(ret->inputs, json_text_string(str_of(j.settings.file)));
+    const bool ok = bundle_settings_check(&j.settings, problems) && run(&j, need);
+    bundle_settings_finish(&j.settings);
     remove_scratch(j.scratch);
     free(lock);
     free(j.scratch);

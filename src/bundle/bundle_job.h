@@ -3,6 +3,7 @@
 #define BUNDLE_BUNDLE_JOB_H
 
 #include "bundle/bundle.h"
+#include "bundle/bundle_settings.h"
 
 /* All paths are absolute and owned. */
 struct bundle_job {
@@ -12,6 +13,7 @@ struct bundle_job {
     char *names;   /* the folder in which module names are paths */
     char *root;    /* of the project */
     char *scratch; /* temporary folder for esbuild's output */
+    struct bundle_settings settings;
     struct bundle *result;
     struct model_problems *problems;
 };

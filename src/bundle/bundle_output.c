@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "bundle/bundle_binary.h"
 #include "bundle/esbuild.h"
 #include "bundle/project.h"
 #include "bundle/source_map.h"
@@ -135,8 +136,9 @@ static bool check_file(const struct bundle_job *j, json_t *inputs, const char *i
     } else {
         char *importer = shown_path(j, importer_of(j, inputs, input));
         model_problems_add(j->problems, importer,
-                           "imports %s, which is outside the project %s and its node_modules", path,
-                           j->root);
+                           "imports %s, which is outside the project %s and its node_modules; in "
+                           "a monorepo, set dgate.bundle.root in package.json",
+                           path, j->root);
         free(importer);
     }
     free(path);
@@ -224,12 +226,21 @@ static bool write_map(const struct bundle_job *j, const json_t *map, struct buf 
     return ok;
 }
 
+static bool read_code(const struct bundle_job *j)
+{
+    json_t *meta =
+        bundle_output_read(j, "out.js", &j->result->code) ? read_json(j, "meta.json") : NULL;
+    const bool ok = meta != NULL && bundle_binary_convert(j, meta);
+    json_decref(meta);
+    return ok;
+}
+
 bool bundle_output_take_code(const struct bundle_job *j)
 {
     struct buf *code = &j->result->code;
     struct buf text;
     buf_init(code, OUTPUT_MAX);
-    json_t *map = bundle_output_read(j, "out.js", code) ? read_json(j, "out.js.map") : NULL;
+    json_t *map = read_code(j) ? read_json(j, "out.js.map") : NULL;
     if (map == NULL)
         return false;
     const size_t size = code->len;

@@ -11,7 +11,7 @@
 #include "base/mem.h"
 #include "config/file_text.h"
 
-enum { PATH_BYTES_MAX = 4096, TSCONFIG_BYTES_MAX = 1024 * 1024 };
+enum { PATH_BYTES_MAX = 4096, TSCONFIG_BYTES_MAX = 1024 * 1024, TSCONFIGS_MAX = 16 };
 
 /* Appends the segments of path to a normalized path. */
 static bool add_path(struct buf *out, struct str path)
@@ -85,11 +85,21 @@ static bool manifest_has(const char *folder, const char *member, const char *key
     return has;
 }
 
+static bool is_workspace(const char *folder)
+{
+    static const char *const markers[] = {"pnpm-workspace.yaml", "nx.json", "lerna.json",
+                                          "rush.json"};
+    for (size_t i = 0; i < ARRAY_LEN(markers); i++)
+        if (exists(folder, markers[i]))
+            return true;
+    return manifest_has(folder, "workspaces", NULL);
+}
+
 char *project_root(const char *folder)
 {
     char *root = NULL;
     for (char *at = mem_strdup(folder); at != NULL; at = go_up(at)) {
-        if (exists(at, "pnpm-workspace.yaml") || manifest_has(at, "workspaces", NULL)) {
+        if (is_workspace(at)) {
             free(root);
             return at;
         }
@@ -189,17 +199,33 @@ static bool is_alias(struct str pattern, struct str rest, struct str specifier)
     return star > 0 && str_starts(specifier, str_slice(pattern, 0, star));
 }
 
-/* Returns true if the nearest tsconfig.json resolves an import by "paths" or "baseUrl". */
-static bool has_alias(const char *folder, struct str specifier)
+/* Appends the files that "extends" names by a relative path. text follows that word. */
+static void add_bases(const char *tsconfig, struct str text, json_t *files)
+{
+    const bool is_list = str_contains(str_slice(text, 0, str_index(text, '"', 0)), STR("["));
+    struct str name;
+    if (is_list)
+        text.len = str_index(text, ']', 0);
+    for (bool more = true; more && next_string(&text, &name); more = is_list) {
+        if (str_starts(name, STR("."))) {
+            (void)json_array_append_new(files,
+                                        json_sprintf("%s/../%.*s%s", tsconfig, STR_ARG(name),
+                                                     str_ends(name, STR(".json")) ? "" : ".json"));
+        }
+    }
+}
+
+/* Returns true if a tsconfig.json resolves an import by "paths" or "baseUrl". Appends the files
+ * that it extends to files. */
+static bool tsconfig_resolves(const char *tsconfig, struct str specifier, json_t *files)
 {
     struct buf file;
     struct err e = {0};
     struct str word;
     bool found = false;
     bool is_in_paths = false;
-    char *tsconfig = project_find(folder, "tsconfig.json");
     buf_init(&file, TSCONFIG_BYTES_MAX);
-    const bool has_text = tsconfig != NULL && file_text_read(tsconfig, &file, &e) == ERR_OK;
+    const bool has_text = file_text_read(tsconfig, &file, &e) == ERR_OK;
     struct str text = buf_str(&file);
     while (has_text && !found && next_string(&text, &word)) {
         if (str_eq(word, STR("baseUrl")) && next_string(&text, &word)) {
@@ -208,6 +234,8 @@ static bool has_alias(const char *folder, struct str specifier)
             char *at = project_join(tsconfig, relative);
             found = has_file(at, specifier);
             free(at);
+        } else if (!is_in_paths && str_eq(word, STR("extends"))) {
+            add_bases(tsconfig, text, files);
         } else {
             found = is_in_paths && is_alias(word, text, specifier);
             is_in_paths = is_in_paths || str_eq(word, STR("paths"));
@@ -216,7 +244,22 @@ static bool has_alias(const char *folder, struct str specifier)
         is_in_paths = is_in_paths && !str_contains(gap, STR("}"));
     }
     buf_finish(&file);
-    free(tsconfig);
+    return found;
+}
+
+/* Returns true if the nearest tsconfig.json, or one that it extends, resolves an import. */
+static bool has_alias(const char *folder, struct str specifier)
+{
+    char *nearest = project_find(folder, "tsconfig.json");
+    json_t *files = json_array();
+    bool found = nearest != NULL && tsconfig_resolves(nearest, specifier, files);
+    for (size_t i = 0; i < json_array_size(files) && i < TSCONFIGS_MAX && !found; i++) {
+        char *base = project_join("/", json_string_value(json_array_get(files, i)));
+        found = tsconfig_resolves(base, specifier, files);
+        free(base);
+    }
+    json_decref(files);
+    free(nearest);
     return found;
 }
 

@@ -1,0 +1,104 @@
+#include "bundle/bundle_binary.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "bundle/project.h"
+#include "codec/base64.h"
+#include "config/file_text.h"
+
+enum { FILE_MAX = 256 * 1024 * 1024 };
+
+/* esbuild writes DECODER("BASE64"), with a number after the name if a package has that name too. */
+#define DECODER "__toBinary"
+#define WRAPPER "__toArrBuf"
+static_assert(sizeof(DECODER) == sizeof(WRAPPER), "the source map stays valid");
+
+/* Returns the file of an input if it ends in ".bin", without "?query" or "#fragment". */
+static char *binary_file(const struct bundle_job *j, const char *input)
+{
+    const char *end = strstr(input, ".bin");
+    while (end != NULL && strchr("?#", end[strlen(".bin")]) == NULL)
+        end = strstr(end + 1, ".bin");
+    if (end == NULL || str_starts(str_of(input), STR("(disabled):")) ||
+        strstr(end, " with {") != NULL)
+        return NULL;
+    char *name = mem_dup(input, (size_t)(end - input) + strlen(".bin"));
+    char *path = project_join(j->folder, name);
+    free(name);
+    return path;
+}
+
+/* Renames the function of the first call with that argument list. Declares the new one, once. */
+static bool wrap_call(struct buf *code, struct str argument, json_t *declared)
+{
+    const struct str text = buf_str(code);
+    for (size_t from = 0; from < text.len;) {
+        const char *at = memmem(text.p + from, text.len - from, argument.p, argument.len);
+        if (at == NULL)
+            return false;
+        const size_t end = (size_t)(at - text.p);
+        size_t digits = end;
+        while (digits > 0 && text.p[digits - 1] >= '0' && text.p[digits - 1] <= '9')
+            digits--;
+        from = end + 1;
+        if (!str_ends(str_slice(text, 0, digits), STR(DECODER)))
+            continue;
+        memcpy(code->base + code->head + digits - strlen(WRAPPER), WRAPPER, sizeof(WRAPPER) - 1);
+        char *number = mem_dup(text.p + digits, end - digits);
+        const bool ok =
+            json_object_get(declared, number) != NULL ||
+            buf_addf(code, "function " WRAPPER "%s(s){return " DECODER "%s(s).buffer}\n", number,
+                     number);
+        (void)json_object_set_new(declared, number, json_true());
+        free(number);
+        return ok;
+    }
+    return false;
+}
+
+static bool convert_file(const struct bundle_job *j, const char *path, json_t *declared)
+{
+    struct buf bytes;
+    struct buf argument;
+    struct err e = {0};
+    buf_init(&bytes, FILE_MAX);
+    buf_init(&argument, (size_t)FILE_MAX * 2);
+    const bool ok = file_text_read(path, &bytes, &e) == ERR_OK && buf_add(&argument, STR("(\"")) &&
+                    base64_encode(&argument, buf_str(&bytes)) && buf_add(&argument, STR("\")")) &&
+                    wrap_call(&j->result->code, buf_str(&argument), declared);
+    if (!ok) {
+        model_problems_add(j->problems, path, "cannot import it as an ArrayBuffer: %s",
+                           e.code != ERR_OK ? e.msg
+                                            : "the file has changed, or this version of esbuild "
+                                              "is not supported");
+    }
+    buf_finish(&argument);
+    buf_finish(&bytes);
+    return ok;
+}
+
+bool bundle_binary_convert(const struct bundle_job *j, const json_t *meta)
+{
+    json_t *declared = json_object();
+    const char *name = NULL;
+    const json_t *output = NULL;
+    bool ok = true;
+    json_object_foreach(json_object_get(meta, "outputs"), name, output)
+    {
+        const char *input = NULL;
+        const json_t *use = NULL;
+        json_object_foreach(json_object_get(output, "inputs"), input, use)
+        {
+            const bool is_used = str_ends(str_of(name), STR("/out.js")) &&
+                                 json_integer_value(json_object_get(use, "bytesInOutput")) > 0;
+            char *path = is_used ? binary_file(j, input) : NULL;
+            ok = (path == NULL || convert_file(j, path, declared)) && ok;
+            free(path);
+        }
+    }
+    json_decref(declared);
+    return ok;
+}
