@@ -133,6 +133,7 @@ interop: deps-interop release ## run third-party conformance suites: h2spec, gRP
 	node tests/interop/modsecurity.mjs
 	node tests/interop/openapi.mjs
 	node tests/interop/packages.mjs
+	node tests/interop/html_rewriter.mjs
 	node tests/interop/webhooks.mjs
 	node tests/interop/oauth.mjs
 	node tests/interop/mcp.mjs

@@ -252,6 +252,14 @@ export interface Host {
     cacheGet(key: string): string | undefined;
     cacheSet(key: string, text: string, ttl: number): void;
     cacheDelete(key: string): boolean;
+    // src/script/host/host_caches.c. Headers are a line for each name and value.
+    cachesMatch(name: string | undefined, url: string, request: string): [head: string, body: ArrayBuffer] | undefined;
+    cachesBodyMax(name: string | undefined, url: string, request: string, status: number, reason: string, headers: string): number;
+    cachesPut(name: string | undefined, url: string, request: string, status: number, reason: string, headers: string, body: Uint8Array | undefined): void;
+    cachesDelete(name: string | undefined, url: string, request: string): boolean;
+    htmlString(bytes: Uint8Array): string; // one character for each byte
+    htmlBytes(binary: string): ArrayBuffer;
+    htmlTrace(selectors: string): void;
     metricsLog(): Float64Array | undefined;
     metricsSeries(text: string, ...bounds: number[]): number;
     metricsFlush(): void;

@@ -380,6 +380,101 @@ type DGateUrlPart = "protocol" | "username" | "password" | "hostname" | "port" |
 type URLPatternInput = string | URL | Partial<Record<DGateUrlPart | "baseURL", string>>;
 type URLPatternResult = Record<DGateUrlPart, { input: string; groups: Record<string, string | undefined> }> & { inputs: URLPatternInput[] };
 
+interface CacheQueryOptions {
+    ignoreMethod?: boolean;
+}
+
+declare abstract class Cache {
+    match(request: Request | URL | string, options?: CacheQueryOptions): Promise<Response | undefined>;
+    /** Stores the response if its Cache-Control or Expires allows that. Consumes its body. */
+    put(request: Request | URL | string, response: Response): Promise<void>;
+    delete(request: Request | URL | string, options?: CacheQueryOptions): Promise<boolean>;
+}
+
+declare abstract class CacheStorage {
+    readonly default: Cache;
+    open(name: string): Promise<Cache>;
+}
+
+/** The namespace's response caches on this node. */
+declare const caches: CacheStorage;
+
+type HTMLRewriterContent = string | Response | ReadableStream<Uint8Array>;
+
+interface ContentOptions {
+    /** Inserts the content without escaping it. */
+    html?: boolean;
+}
+
+interface HTMLRewriterToken {
+    before(content: HTMLRewriterContent, options?: ContentOptions): this;
+    after(content: HTMLRewriterContent, options?: ContentOptions): this;
+    remove(): this;
+}
+
+interface HTMLRewriterNode extends HTMLRewriterToken {
+    readonly removed: boolean;
+    replace(content: HTMLRewriterContent, options?: ContentOptions): this;
+}
+
+interface Element extends HTMLRewriterNode {
+    tagName: string;
+    readonly attributes: IterableIterator<[string, string]>;
+    readonly namespaceURI: string;
+    getAttribute(name: string): string | null;
+    hasAttribute(name: string): boolean;
+    setAttribute(name: string, value: string): this;
+    removeAttribute(name: string): this;
+    prepend(content: HTMLRewriterContent, options?: ContentOptions): this;
+    append(content: HTMLRewriterContent, options?: ContentOptions): this;
+    setInnerContent(content: HTMLRewriterContent, options?: ContentOptions): this;
+    removeAndKeepContent(): this;
+    onEndTag(handler: (tag: EndTag) => unknown): void;
+}
+
+interface EndTag extends HTMLRewriterToken {
+    name: string;
+}
+
+/** A chunk of a text node. */
+interface Text extends HTMLRewriterNode {
+    readonly text: string;
+    readonly lastInTextNode: boolean;
+}
+
+interface Comment extends HTMLRewriterNode {
+    text: string;
+}
+
+interface Doctype {
+    readonly name: string | null;
+    readonly publicId: string | null;
+    readonly systemId: string | null;
+}
+
+interface DocumentEnd {
+    append(content: HTMLRewriterContent, options?: ContentOptions): this;
+}
+
+interface HTMLRewriterElementContentHandlers {
+    element?(element: Element): unknown;
+    comments?(comment: Comment): unknown;
+    text?(text: Text): unknown;
+}
+
+interface HTMLRewriterDocumentContentHandlers {
+    doctype?(doctype: Doctype): unknown;
+    comments?(comment: Comment): unknown;
+    text?(text: Text): unknown;
+    end?(end: DocumentEnd): unknown;
+}
+
+declare class HTMLRewriter {
+    on(selector: string, handlers: HTMLRewriterElementContentHandlers): this;
+    onDocument(handlers: HTMLRewriterDocumentContentHandlers): this;
+    transform(response: Response): Response;
+}
+
 declare class URLPattern {
     constructor(pattern?: URLPatternInput, options?: { ignoreCase?: boolean });
     constructor(pattern: string, baseURL: string, options?: { ignoreCase?: boolean });

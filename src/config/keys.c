@@ -851,7 +851,7 @@ const struct keys_key keys_all[] = {
     SIZE(cache_bytes, BYTES, 16 * MIB, 64 * KIB, 1024 * MIB,
          "size of the module cache (`setCache()`), shared by all workers"),
     SIZE(http_cache_bytes, BYTES, 64 * MIB, 8 * MIB, (int64_t)16 * 1024 * MIB,
-         "size of the HTTP cache (`policies.cache`), shared by all workers; one "
+         "size of the HTTP cache (`policies.cache` and the Cache API), shared by all workers; one "
          "response may use 1/64 of it"),
     SIZE(static_cache_bytes, BYTES, 16 * MIB, 0, 1024 * MIB,
          "memory per worker for recently served static files"),

@@ -629,16 +629,31 @@ enum node_cache_result node_cache_delete(struct node_cache *c, uint64_t hash, st
     return link != NULL ? NODE_CACHE_OK : NODE_CACHE_ABSENT;
 }
 
+struct sweep {
+    uint32_t owner;
+    node_cache_visit_fn visit; /* NULL: delete every value */
+    void *user;
+    bool has_skipped;
+};
+
+static bool should_drop(const struct sweep *s, const struct record *r)
+{
+    const struct node_cache_item item = {r->hash, record_key(r), r->value_len, r->expires_ns};
+    return hash_owner_of(r->hash) == s->owner && (s->visit == NULL || s->visit(s->user, &item));
+}
+
 /* Sweeps SWEEP_SLOTS index slots. Returns false if the shard needs no more. */
-static bool sweep_slots(struct node_cache *c, uint64_t shard, uint32_t first, uint32_t owner)
+static bool sweep_slots(struct node_cache *c, uint64_t shard, uint32_t first, struct sweep *s)
 {
     struct locked_shard h;
-    if (!lock_shard(c, shard << SHARD_SHIFT, &h))
+    if (!lock_shard(c, shard << SHARD_SHIFT, &h)) {
+        s->has_skipped = true;
         return false;
-    const uint32_t *usage = &h.shard->usage[owner % OWNERS];
+    }
+    const uint32_t *usage = &h.shard->usage[s->owner % OWNERS];
     for (uint32_t i = first; *usage > 0 && i < first + SWEEP_SLOTS && i < c->slots; i++) {
         for (uint32_t *link = &h.slots[i]; *link != 0;) {
-            if (hash_owner_of(record_at(&h, *link)->hash) == owner)
+            if (should_drop(s, record_at(&h, *link)))
                 drop(&h, link);
             else
                 link = &record_at(&h, *link)->next;
@@ -649,13 +664,21 @@ static bool sweep_slots(struct node_cache *c, uint64_t shard, uint32_t first, ui
     return has_more;
 }
 
-void node_cache_delete_owner(struct node_cache *c, uint32_t owner)
+bool node_cache_visit_owner(struct node_cache *c, uint32_t owner, node_cache_visit_fn visit,
+                            void *user)
 {
+    struct sweep s = {.owner = owner, .visit = visit, .user = user};
     for (uint32_t shard = 0; shard < c->shards; shard++) {
         uint32_t first = 0;
-        while (sweep_slots(c, shard, first, owner))
+        while (sweep_slots(c, shard, first, &s))
             first += SWEEP_SLOTS;
     }
+    return !s.has_skipped;
+}
+
+void node_cache_delete_owner(struct node_cache *c, uint32_t owner)
+{
+    (void)node_cache_visit_owner(c, owner, NULL, NULL);
 }
 
 void node_cache_stats_get(const struct node_cache *c, struct node_cache_stats *ret)

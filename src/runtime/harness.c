@@ -109,6 +109,7 @@ static void open_cache(struct harness *s)
         .breakers = 1,
         .custom_series = (uint32_t)s->config->metrics.custom_series_max,
         .cache_bytes = (uint64_t)s->config->limits.cache_bytes,
+        .http_cache_bytes = (uint64_t)s->config->limits.http_cache_bytes,
     };
     struct err e = {0};
     int fd = -1;
@@ -117,6 +118,7 @@ static void open_cache(struct harness *s)
         (void)close(fd);
     else
         (void)fprintf(stderr, "dgate-runtime: %s\n", e.msg);
+    cache_api_init(&s->cache_api, s->cache.node, NULL);
     module_metrics_attach(&s->metrics, s->cache.node);
 }
 
@@ -177,6 +179,7 @@ void harness_open(struct harness *s, const struct config *config)
                                      .cache_get = on_cache_get,
                                      .cache_set = on_cache_set,
                                      .cache_delete = on_cache_delete,
+                                     .http_cache = &s->cache_api.script,
                                      .metrics = &s->metrics.script,
                                      .tool = s->tool != NULL ? on_tool : NULL,
                                      .log = on_log,

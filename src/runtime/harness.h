@@ -6,6 +6,7 @@
 #include "common/module_cache.h"
 #include "common/module_metrics.h"
 #include "config/config.h"
+#include "policies/cache/cache_api.h"
 #include "runtime/memory_state.h"
 #include "script/script.h"
 
@@ -21,6 +22,7 @@ struct harness {
     struct script_vm *vm;
     struct memory_state state;
     struct module_cache cache; /* node is NULL if creating it failed (already reported) */
+    struct cache_api cache_api;
     struct module_metrics metrics;
     struct pubsub_hub *pubsub;
     struct node_segment *quotas; /* holds only the quota table; NULL like cache.node */

@@ -58,6 +58,7 @@ export const CHANGES = {
         const cached = [...world.routes.values()].filter(({ features }) => features.includes('cache'));
         return cached.length > 0 && world.admin('DELETE', `cache/${r.pick(cached).name}`);
     }],
+    purgeModuleCaches: [1, (r, world) => world.admin('DELETE', 'module-caches/default')],
     look: [6, (r, world) => world.admin('GET', r.pick(VIEWS))],
     reload: [1, signal('SIGHUP')],
     upgrade: [1, signal('SIGUSR2')],

@@ -345,8 +345,8 @@ export const ROUTE_OPTIONS = {
     ...Object.fromEntries(Object.keys(FILTERS).map((name) => [`module ${name}`, {
         rare: true,
         // Without a service, the program's fetch() would go back to the gateway.
-        fits: (slot, target) => target.forwards || name !== 'program',
-        excludes: { pipeResponse: ['llm', 'mcpServer', 'module watchEvents'], watchEvents: ['llm', 'mcpServer'] }[name],
+        fits: (slot, target) => target.forwards || !['program', 'cacheApi'].includes(name),
+        excludes: ['pipeResponse', 'htmlRewriter', 'cacheApi'].includes(name) ? ['llm', 'mcpServer', 'module watchEvents'] : { watchEvents: ['llm', 'mcpServer'] }[name],
         add: (route) => route.modules.unshift(name),
     }])),
 };

@@ -39,6 +39,20 @@ export const FILTERS = {
         const u = c.upstream();
         if (u.body) u.setBody(u.body.pipeThrough(new TransformStream()));
     }`,
+    htmlRewriter: `const rewriter = new HTMLRewriter().onDocument({ text: (t) => (t.lastInTextNode ? nap() : undefined) });
+        export function responseModifier(c) {
+            const u = c.upstream();
+            if (u.body) u.setBody(rewriter.transform(new Response(u.body)).body);
+        }`,
+    // It serves its own copy if that was stored in time.
+    cacheApi: `export default { async fetch(q, env, c) {
+        const r = await fetch(q), key = "http://cache/" + crypto.randomUUID();
+        if (r.status !== 200 || q.method !== "GET") return r;
+        const put = caches.default.put(key, new Response(r.clone().body, { headers: { "cache-control": "max-age=5" } })).catch(() => {});
+        c.waitUntil(put);
+        await Promise.race([put, nap()]);
+        return new Response(((await caches.default.match(key)) ?? r).body, r);
+    } };`,
     watchEvents: `export function responseModifier(c) {
         let n = 0;
         c.upstream().watchEvents({ member: "usage", onEvent: () => (n++ % 200 === 3 ? nap() : undefined) });

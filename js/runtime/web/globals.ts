@@ -39,6 +39,8 @@ export function defineLazyGlobals(): void {
         ...(require("./abort") as typeof import("./abort")),
     }));
     defineLazily(["Blob", "File"], () => require("./blob") as typeof import("./blob"));
+    defineLazily(["caches", "Cache", "CacheStorage"], () => require("./caches") as typeof import("./caches"));
+    defineLazily(["HTMLRewriter"], () => require("../html/rewriter") as typeof import("../html/rewriter"));
     defineLazily(["FormData"], () => require("./form_data") as typeof import("./form_data"));
     defineLazily(["structuredClone"], () => require("./clone") as typeof import("./clone"));
     defineLazily(["URL", "URLSearchParams"], () => require("./url") as typeof import("./url"));

@@ -25,7 +25,7 @@ json_t *admin_cache_purge(const struct admin_node_env *env, const json_t *args, 
     return json_object();
 }
 
-static void reply(struct admin_request *rq, const struct admin_node_call_result *result)
+void admin_cache_reply_purged(struct admin_request *rq, const struct admin_node_call_result *result)
 {
     json_t *body = json_pack("{s:n, s:i, s:b}", "data", "status_code", 200, "success", 1);
     admin_node_call_report(body, result, "the cache is not purged on");
@@ -63,5 +63,5 @@ void admin_cache_delete(struct admin_request *rq)
                              json_text_string(ref.name));
     admin_node_call_for(
         rq, &(struct admin_node_call_spec){.name = "purge", .args = args, .runs_late = true},
-        reply);
+        admin_cache_reply_purged);
 }

@@ -28,6 +28,7 @@
 #include "admin/ops/admin_disabled_routes.h"
 #include "admin/ops/admin_encryption.h"
 #include "admin/ops/admin_explain.h"
+#include "admin/ops/admin_module_caches.h"
 #include "admin/ops/admin_openapi.h"
 #include "admin/ops/admin_schedules.h"
 #include "admin/ops/admin_workbench.h"
@@ -342,6 +343,14 @@ static const struct {
      MODEL_ROUTE,
      {.get = NULL},
      {.delete = admin_cache_delete, .authorize = admin_authz_action, .needs_no_quorum = true}},
+    {"/api/v1/module-caches",
+     MODEL_NAMESPACE,
+     {.get = NULL},
+     {.get = admin_module_caches_get,
+      .delete = admin_module_caches_delete,
+      .authorize = admin_module_caches_authorize,
+      .needs_no_quorum = true,
+      .checks_access = true}},
     {"/api/v1/disabled-routes",
      MODEL_ROUTE,
      {.get = admin_disabled_routes_list, .checks_access = true},
@@ -370,7 +379,7 @@ static const struct endpoint *find_node_local(struct admin_request *rq, struct s
         if (rest.len > 0 && rest.p[0] != '/')
             continue;
         rq->kind = node_local_paths[i].kind;
-        if (!split_parts(rq, rest) || rq->part_count > 2)
+        if (!split_parts(rq, rest) || rq->part_count > (rq->kind == MODEL_NAMESPACE ? 1 : 2))
             return NULL;
         const struct endpoint *e =
             rq->part_count == 0 ? &node_local_paths[i].all : &node_local_paths[i].one;

@@ -7,6 +7,7 @@
 #include "admin/diagnose/traffic_checks.h"
 #include "admin/ops/admin_cache.h"
 #include "admin/ops/admin_encryption.h"
+#include "admin/ops/admin_module_caches.h"
 #include "admin/status/admin_node_logs.h"
 #include "base/container.h"
 
@@ -21,6 +22,7 @@ static const struct {
     {"findings", traffic_checks_run},
     {"logs", admin_node_logs_find},
     {"purge", admin_cache_purge},
+    {"purge-module-caches", admin_module_caches_purge},
     {"route-health", route_health_find},
     {"trace-read", trace_sessions_read},
     {"trace-start", trace_sessions_start},

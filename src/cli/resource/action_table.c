@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cli/client/command.h"
+#include "cli/resource/caches_action.h"
 #include "cli/resource/create_action.h"
 #include "cli/resource/delete_action.h"
 #include "cli/resource/edit_action.h"
@@ -20,11 +21,23 @@
 #include "cli/resource/schedule_action.h"
 #include "cli/resource/status_action.h"
 
-const struct action *const action_table[] = {
-    &create_action,    &delete_action,   &list_action,    &get_action,
-    &patch_action,     &edit_action,     &promote_action, &purge_action,
-    &run_action,       &schedule_action, &explain_action, &status_action,
-    &endpoints_action, &health_action,   &retry_action,   NULL};
+const struct action *const action_table[] = {&create_action,
+                                             &delete_action,
+                                             &list_action,
+                                             &get_action,
+                                             &patch_action,
+                                             &edit_action,
+                                             &promote_action,
+                                             &purge_action,
+                                             &run_action,
+                                             &schedule_action,
+                                             &explain_action,
+                                             &status_action,
+                                             &endpoints_action,
+                                             &health_action,
+                                             &retry_action,
+                                             &caches_action,
+                                             NULL};
 
 const struct action *action_table_find(const char *name)
 {

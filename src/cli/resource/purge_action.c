@@ -10,8 +10,9 @@ static enum exit_status run(struct action_call *call)
     struct client_response response = {0};
     const struct client_request delete = {.method = "DELETE"};
     const struct model_ref ref = action_ref(call);
+    const char *path = ref.kind == MODEL_ROUTE ? "/api/v1/cache" : "/api/v1/module-caches";
     const enum exit_status status =
-        api_call_named(call->client, &delete, "/api/v1/cache", &ref, "", &response);
+        api_call_named(call->client, &delete, path, &ref, "", &response);
     if (status != EXIT_STATUS_OK)
         return status;
     resource_path_label(&ref, label);
@@ -22,8 +23,8 @@ static enum exit_status run(struct action_call *call)
 
 const struct action purge_action = {
     .name = "purge",
-    .summary = "purge the cached responses of a route",
+    .summary = "purge the cached responses of a route, or of a namespace's modules",
     .flags = ACTION_NAME | ACTION_MUTATES,
-    .kinds = 1U << MODEL_ROUTE,
+    .kinds = 1U << MODEL_ROUTE | 1U << MODEL_NAMESPACE,
     .run = run,
 };

@@ -1,4 +1,4 @@
-/* "dgate-cli route purge": purges a route's cached responses. */
+/* "dgate-cli route purge" and "namespace purge": purge cached responses. */
 #ifndef CLI_RESOURCE_PURGE_ACTION_H
 #define CLI_RESOURCE_PURGE_ACTION_H
 

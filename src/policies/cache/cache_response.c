@@ -51,14 +51,26 @@ static bool is_unchanged_since(struct str since, const struct http_headers *fiel
            modified <= since_s;
 }
 
+static bool is_not_modified(struct str if_none_match, struct str if_modified_since,
+                            const struct http_headers *fields)
+{
+    if (if_none_match.len == 0)
+        return if_modified_since.len > 0 && is_unchanged_since(if_modified_since, fields);
+    const struct str tag = value_of(fields, STR("ETag"));
+    return tag.len > 0 && has_tag(if_none_match, tag);
+}
+
 bool cache_response_is_not_modified(const struct proxy_request *r,
                                     const struct http_headers *fields)
 {
     const struct cache_request *c = cache_state_of(r);
-    const struct str tag = value_of(fields, STR("ETag"));
-    if (c->if_none_match.len > 0)
-        return tag.len > 0 && has_tag(c->if_none_match, tag);
-    return c->if_modified_since.len > 0 && is_unchanged_since(c->if_modified_since, fields);
+    return is_not_modified(c->if_none_match, c->if_modified_since, fields);
+}
+
+bool cache_response_satisfies(const struct http_headers *request, const struct http_headers *fields)
+{
+    return is_not_modified(value_of(request, STR("If-None-Match")),
+                           value_of(request, STR("If-Modified-Since")), fields);
 }
 
 void cache_response_make_304(struct http_head *head)

@@ -20,6 +20,10 @@ bool cache_response_add_status(struct proxy_request *r, struct str status)
 bool cache_response_is_not_modified(const struct proxy_request *r,
                                     const struct http_headers *fields);
 
+/* The same for these request headers. */
+bool cache_response_satisfies(const struct http_headers *request,
+                              const struct http_headers *fields);
+
 /* Turns the response into a 304. */
 void cache_response_make_304(struct http_head *head);
 

@@ -382,9 +382,28 @@ static void on_fetch_end(void *user, void *call, uint16_t status, struct str err
     s->end_ns = now_mono_ns();
 }
 
+static void on_module_step(void *user, const char *type, const char *phase, struct str name,
+                           const char *outcome)
+{
+    const struct proxy_request *r = user;
+    struct trace_recording *t = trace_recording_of(r);
+    if (t == NULL)
+        return;
+    if (t->fetch_count++ >= FETCHES_MAX) {
+        t->is_truncated = true;
+        return;
+    }
+    add(t, &(struct trace_recording_step){.type = type,
+                                          .name = keep_url(r, t, name),
+                                          .phase = str_of(phase),
+                                          .outcome = outcome,
+                                          .begin_ns = now_mono_ns()});
+}
+
 static const struct script_fetch_observer fetch_observer = {
     .begin = on_fetch_begin,
     .end = on_fetch_end,
+    .step = on_module_step,
 };
 
 void trace_recording_before(struct proxy_request *r)

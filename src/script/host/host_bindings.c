@@ -19,7 +19,8 @@ static const struct host_function *const GROUPS[] = {
     host_derive_functions,      host_compress_functions,    host_packages_functions,
     host_metrics_functions,     host_route_functions,       host_json_functions,
     host_forwarding_functions,  host_quota_functions,       host_log_fields_functions,
-    host_trial_functions,       host_reject_functions,
+    host_trial_functions,       host_reject_functions,      host_caches_functions,
+    host_html_functions,
 };
 
 /* The first groups serve most requests. A realm creates the other functions when it needs them. */

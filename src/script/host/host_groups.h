@@ -13,6 +13,8 @@ extern const struct host_function host_forwarding_functions[];
 extern const struct host_function host_timer_functions[];
 extern const struct host_function host_state_functions[];
 extern const struct host_function host_cache_functions[];
+extern const struct host_function host_caches_functions[];
+extern const struct host_function host_html_functions[];
 extern const struct host_function host_metrics_functions[];
 extern const struct host_function host_quota_functions[];
 extern const struct host_function host_log_fields_functions[];

@@ -8,6 +8,7 @@
 #include "common/module_cache.h"
 #include "common/module_metrics.h"
 #include "io/timeout.h"
+#include "policies/cache/cache_api.h"
 #include "process/launch.h"
 #include "server/listener_guard.h"
 #include "server/worker/conn_limit.h"
@@ -28,6 +29,7 @@ struct worker {
     /* For the gateway's own requests. Modules use a copy that cannot reach the admin API. */
     struct fetch_options fetch;
     struct module_cache cache;
+    struct cache_api cache_api;
     struct module_metrics metrics;
     struct pubsub_hub *pubsub;
     struct scheduled_runs *scheduled;

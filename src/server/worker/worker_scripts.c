@@ -191,6 +191,7 @@ void worker_scripts_open(struct worker *w)
     w->lines = (struct module_log){
         .config = w->launch->config, .logs = node_segment_logs(w->node), .slot = w->slot};
     w->cache = (struct module_cache){.node = w->node, .value_max = (size_t)l->cache_value_max};
+    cache_api_init(&w->cache_api, w->node, w->counters.counts);
     module_metrics_attach(&w->metrics, w->node);
     w->fetch = http_setup_fetch(w->launch->config, w->resolver);
     w->fetch.descriptors = w->descriptors;
@@ -203,6 +204,7 @@ void worker_scripts_open(struct worker *w)
                                .cache_get = script_cache_get,
                                .cache_set = script_cache_set,
                                .cache_delete = script_cache_delete,
+                               .http_cache = &w->cache_api.script,
                                .metrics = &w->metrics.script,
                                .log = script_log,
                                .log_level = w->launch->config->proxy.console_log_level,

@@ -27,6 +27,14 @@ test('purges and logs cover all nodes or name the missing ones, and deferred ini
     assert.deepEqual([purged.missingNodes, purged.behind, purged.warnings], [[], [], undefined]);
     assert.deepEqual(await cached(), ['new', 'new']);
 
+    await a.module('stored', `export async function requestHandler() {
+        return (await caches.default.match("http://a/")) ?? (await caches.default.put("http://a/", new Response("hit", { headers: { "Cache-Control": "max-age=600" } })), new Response("miss"));
+    }`);
+    await a.admin('PUT', '/api/v1/route?consistency=all', { name: 'stored', paths: ['/stored'], methods: ['GET'], modules: ['stored'] });
+    assert.deepEqual([(await b.proxy('/stored')).text, (await b.proxy('/stored')).text], ['miss', 'hit']);
+    assert.deepEqual((await a.admin('DELETE', '/api/v1/module-caches/default')).json.missingNodes, []);
+    assert.equal((await b.proxy('/stored')).text, 'miss');
+
     // A node whose control process misses a purge applies it when it catches up.
     const w = await servers.node('w', a, { cluster: { watch_only: true } });
     await settled([a, b, w]);

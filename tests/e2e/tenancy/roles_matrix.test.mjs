@@ -92,6 +92,8 @@ const EXPECTED = {
     'DELETE /api/v1/switched-off/{namespace}/{name}': { needs: 'editor', status: 404 },
     'DELETE /api/v1/disabled-routes/{namespace}/{name}': { needs: 'editor', status: 404 },
     'DELETE /api/v1/cache/{namespace}/{name}': { needs: 'editor' },
+    'GET /api/v1/module-caches/{name}': { needs: 'viewer' },
+    'DELETE /api/v1/module-caches/{name}': { needs: 'editor' },
     'POST /api/v1/module/{namespace}/{name}/promote': { needs: 'editor', status: 409 },
     'POST /api/v1/domain/{namespace}/{name}/retry': { needs: 'editor', status: 409 },
     'POST /api/v1/module/{namespace}/{name}/run': { needs: 'editor', body: { cron: 'never' }, status: 400 },
@@ -141,7 +143,7 @@ before(async () => {
     operations = Object.entries(paths).flatMap(([template, item]) =>
         Object.keys(item).filter((key) => !['parameters', 'summary', 'description'].includes(key)).map((key) => {
             const id = `${key.toUpperCase()} ${template}`;
-            const values = { namespace: 'team', name: template.startsWith('/api/v1/namespace/') ? 'team' : 'x', collection: 'notes', id: 'x', kind: 'route' };
+            const values = { namespace: 'team', name: /^\/api\/v1\/(namespace|module-caches)\//.test(template) ? 'team' : 'x', collection: 'notes', id: 'x', kind: 'route' };
             const path = template.replace(/\{(\w+)\}/g, (_, name) => values[name]);
             return { id, method: key.toUpperCase(), path, url: path + (EXPECTED[id]?.query ?? ''), ...EXPECTED[id] };
         }));

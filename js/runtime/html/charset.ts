@@ -1,0 +1,47 @@
+// Character encodings of a document: conversions between text and binary strings, which have one character per byte.
+
+import { encode } from "../bytes";
+import { TextDecoder } from "../encoding";
+import { host } from "../host";
+
+const NON_ASCII = /[^\0-\x7f]/;
+const NOT_ASCII_COMPATIBLE = /^(?:utf-16|ucs-2|unicode(?:fffe|feff)?$|csunicode|iso-10646|(?:cs)?iso-?2022|hz-gb)/;
+
+export class Charset {
+    readonly #label: string;
+    readonly #decoder: TextDecoder | undefined; // undefined: only ASCII can be read
+    #upperHalf: string | undefined; // the characters of the bytes from 0x80 on
+
+    constructor(contentType: string | null) {
+        this.#label = /;\s*charset="?([^";\s]+)/i.exec(contentType ?? "")?.[1]?.toLowerCase() ?? "utf-8";
+        if (NOT_ASCII_COMPATIBLE.test(this.#label)) throw new TypeError(`HTMLRewriter cannot parse the charset ${this.#label}, which is not a superset of ASCII`);
+        try {
+            this.#decoder = new TextDecoder(this.#label, { ignoreBOM: true });
+        } catch {
+            this.#decoder = undefined;
+        }
+    }
+
+    // Leaves the bytes of an unsupported charset as they are, for comparisons.
+    decodeLoosely(binary: string): string {
+        return this.#decoder !== undefined && NON_ASCII.test(binary) ? this.#decoder.decode(host.htmlBytes(binary)) : binary;
+    }
+
+    decode(binary: string): string {
+        if (this.#decoder === undefined && NON_ASCII.test(binary))
+            throw new TypeError(`HTMLRewriter cannot decode the charset ${this.#label}, only utf-8 and windows-1252`);
+        return this.decodeLoosely(binary);
+    }
+
+    // A character that the charset lacks becomes a character reference. In a name or a comment, which cannot have one, it throws.
+    encode(text: string, allowsReferences = true): string {
+        if (!NON_ASCII.test(text)) return text;
+        if (this.#decoder?.encoding === "utf-8") return host.htmlString(encode(text));
+        const upperHalf = (this.#upperHalf ??= this.#decoder?.decode(Uint8Array.from({ length: 128 }, (_, i) => 128 + i)) ?? "");
+        return text.replace(/[^\0-\x7f]/gu, (character) => {
+            const at = upperHalf.indexOf(character);
+            if (at < 0 && !allowsReferences) throw new TypeError(`"${character}" cannot be written in the charset ${this.#label}`);
+            return at < 0 ? `&#${character.codePointAt(0)};` : String.fromCharCode(128 + at);
+        });
+    }
+}

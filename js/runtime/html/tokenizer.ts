@@ -1,0 +1,237 @@
+// HTML tokenizer (HTML standard, section 13.2.5) for a binary string that arrives in chunks. It only finds the
+// boundaries of tokens, and decodes nothing, so that unchanged input keeps its bytes.
+
+export const enum Token {
+    None, // the rest needs more input
+    Text,
+    StartTag,
+    EndTag,
+    Comment,
+    Doctype,
+    Other, // markup that no handler gets: "</>", the brackets of CDATA, an unfinished tag at the end
+}
+
+export const enum Mode {
+    Data,
+    RawText, // also RCDATA, since character references stay as they are
+    Script,
+    ScriptEscaped,
+    ScriptDoubleEscaped,
+    PlainText,
+    Cdata,
+}
+
+export interface Attribute {
+    readonly name: string;
+    value: string;
+    source: string | undefined; // undefined: it was changed
+}
+
+const BANG = 0x21;
+const SLASH = 0x2f;
+const GREATER = 0x3e;
+const QUESTION = 0x3f;
+
+const TAG_NAME = /[^\t\n\f\r />]*/y;
+// An unclosed quote matches up to the end, so this never backtracks over a value.
+const ATTRIBUTE = /([^\t\n\f\r />][^\t\n\f\r /=>]*)(?:[\t\n\f\r ]*=[\t\n\f\r ]*(?:"([^"]*)"?|'([^']*)'?|([^\t\n\f\r >]*)))?/y;
+const COMMENT_END = /--!?>/g;
+const RAW_TEXT_END = /<\/([a-z]{3,8})[\t\n\f\r />]/gi;
+const SCRIPT_MARKS = /<\/?script[\t\n\f\r />]|<!(?=--)|-->/gi;
+// Text stays buffered if it may be the start of a mark, or of a UTF-8 sequence.
+const PARTIAL_MARK = /(?:<[!/]?[a-z-]{0,8}|--?|\]\]?)$/i;
+const PARTIAL_CHARACTER = /(?:[\xc2-\xf4]|[\xe0-\xf4][\x80-\xbf]|[\xf0-\xf4][\x80-\xbf]{2})$/;
+const PARTIAL_MAX = 10;
+
+const isLetter = (c: number): boolean => (c | 0x20) >= 0x61 && (c | 0x20) <= 0x7a;
+const isSpace = (c: number): boolean => c === 0x20 || c === 0x0a || c === 0x09 || c === 0x0d || c === 0x0c;
+
+// toLowerCase() would also change bytes of UTF-8.
+export function lowerAscii(text: string): string {
+    for (let i = 0; i < text.length; i++) {
+        const c = text.charCodeAt(i);
+        if (c >= 0x41 && c <= 0x5a) return text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
+    }
+    return text;
+}
+
+// Takes the text between a tag's name and its ">".
+export function parseAttributes(text: string): Attribute[] {
+    const attributes: Attribute[] = [];
+    for (let at = 0; at < text.length; ) {
+        const c = text.charCodeAt(at);
+        if (c === SLASH || isSpace(c)) {
+            at++;
+            continue;
+        }
+        ATTRIBUTE.lastIndex = at;
+        const match = ATTRIBUTE.exec(text) as RegExpExecArray;
+        const name = match[1] as string;
+        // After "a=", an added attribute would become the value.
+        attributes.push({ name, value: match[2] ?? match[3] ?? match[4] ?? "", source: match[4] === "" ? name : match[0] });
+        at += match[0].length;
+    }
+    return attributes;
+}
+
+export class Tokenizer {
+    input = "";
+    isFinal = false; // no input follows
+    // The token's range in input, and that of a tag's name or a declaration's text.
+    start = 0;
+    end = 0;
+    innerStart = 0;
+    innerEnd = 0;
+    isSelfClosing = false;
+    // Tree construction sets these after a tag.
+    mode = Mode.Data;
+    rawTextTag = "";
+    allowsCdata = false;
+
+    // Drops the input of earlier tokens.
+    write(chunk: string): void {
+        this.input = this.input.slice(this.end) + chunk;
+        this.start = this.end = 0;
+    }
+
+    inner(): string {
+        return this.input.slice(this.innerStart, this.innerEnd);
+    }
+
+    next(): Token {
+        this.start = this.end;
+        if (this.start === this.input.length) return Token.None;
+        switch (this.mode) {
+            case Mode.Data:
+                return this.#data();
+            case Mode.RawText:
+                return this.#rawText();
+            case Mode.PlainText:
+                return this.#rest(PARTIAL_CHARACTER);
+            case Mode.Cdata:
+                return this.#cdata();
+            default:
+                return this.#script();
+        }
+    }
+
+    #until(end: number, token: Token): Token {
+        this.end = end;
+        return end > this.start ? token : Token.None;
+    }
+
+    // The remaining input is text, apart from a suffix that the next chunk decides.
+    #rest(partial: RegExp, from = this.start): Token {
+        const { input } = this;
+        const tail = this.isFinal ? "" : input.slice(Math.max(from, input.length - PARTIAL_MAX));
+        const held = partial.exec(tail) ?? PARTIAL_CHARACTER.exec(tail);
+        return this.#until(input.length - (held?.[0].length ?? 0), Token.Text);
+    }
+
+    #data(): Token {
+        const { input, start } = this;
+        for (let at = input.indexOf("<", start); at >= 0; at = input.indexOf("<", at + 1)) {
+            const c = at + 1 < input.length ? input.charCodeAt(at + 1) : -1;
+            if (c < 0 || (c === SLASH && at + 2 === input.length)) return this.#until(this.isFinal ? input.length : at, Token.Text);
+            if (isLetter(c) || c === SLASH || c === BANG || c === QUESTION) return at > start ? this.#until(at, Token.Text) : this.#markup(c);
+        }
+        return this.#rest(PARTIAL_CHARACTER);
+    }
+
+    #markup(second: number): Token {
+        const { input, start } = this;
+        if (second === QUESTION) return this.#declaration(start + 1, Token.Comment);
+        if (second === SLASH) {
+            const third = input.charCodeAt(start + 2);
+            if (isLetter(third)) return this.#tag(start + 2, Token.EndTag);
+            return third === GREATER ? this.#until(start + 3, Token.Other) : this.#declaration(start + 2, Token.Comment);
+        }
+        if (second !== BANG) return this.#tag(start + 1, Token.StartTag);
+        if (input.startsWith("<!--", start)) return this.#comment(start + 4);
+        const keyword = input.slice(start + 2, start + 9);
+        if (lowerAscii(keyword) === "doctype") return this.#declaration(start + 9, Token.Doctype);
+        if (keyword !== "[CDATA[" || !this.allowsCdata) return this.#declaration(start + 2, Token.Comment);
+        this.mode = Mode.Cdata;
+        return this.#until(start + 9, Token.Other);
+    }
+
+    #tag(nameStart: number, token: Token): Token {
+        const { input } = this;
+        TAG_NAME.lastIndex = this.innerStart = nameStart;
+        TAG_NAME.test(input);
+        let at = (this.innerEnd = TAG_NAME.lastIndex);
+        for (let afterSlash = 0; at < input.length; ) {
+            const c = input.charCodeAt(at);
+            if (c === GREATER) {
+                this.isSelfClosing = afterSlash === at;
+                this.mode = Mode.Data;
+                return this.#until(at + 1, token);
+            }
+            if (c === SLASH) afterSlash = ++at;
+            else if (isSpace(c)) at++;
+            else {
+                ATTRIBUTE.lastIndex = at;
+                ATTRIBUTE.test(input);
+                at = ATTRIBUTE.lastIndex;
+            }
+        }
+        return this.isFinal ? this.#until(input.length, Token.Other) : Token.None;
+    }
+
+    #enclosed(innerStart: number, innerEnd: number, end: number, token: Token): Token {
+        this.innerStart = innerStart;
+        this.innerEnd = innerEnd;
+        return this.#until(end, token);
+    }
+
+    // A doctype or a bogus comment, which the first ">" ends.
+    #declaration(from: number, token: Token): Token {
+        const { length } = this.input;
+        const at = this.input.indexOf(">", from);
+        if (at >= 0) return this.#enclosed(from, at, at + 1, token);
+        return this.isFinal ? this.#enclosed(from, length, length, token) : Token.None;
+    }
+
+    #comment(from: number): Token {
+        const { input } = this;
+        for (const abrupt of [">", "->"]) if (input.startsWith(abrupt, from)) return this.#enclosed(from, from, from + abrupt.length, Token.Comment);
+        COMMENT_END.lastIndex = from;
+        const close = COMMENT_END.exec(input);
+        if (close !== null) return this.#enclosed(from, close.index, COMMENT_END.lastIndex, Token.Comment);
+        if (!this.isFinal) return Token.None;
+        const begun = /(?:--!|--?)$/.exec(input.slice(Math.max(from, input.length - 3)))?.[0] ?? "";
+        return this.#enclosed(from, input.length - begun.length, input.length, Token.Comment);
+    }
+
+    #textOrEndTag(at: number): Token {
+        return at > this.start ? this.#until(at, Token.Text) : this.#tag(at + 2, Token.EndTag);
+    }
+
+    #rawText(): Token {
+        RAW_TEXT_END.lastIndex = this.start;
+        for (let match; (match = RAW_TEXT_END.exec(this.input)) !== null; )
+            if (lowerAscii(match[1] as string) === this.rawTextTag) return this.#textOrEndTag(match.index);
+        return this.#rest(PARTIAL_MARK);
+    }
+
+    // Between "<!--" and "-->", a "<script" hides the next "</script".
+    #script(): Token {
+        let from = (SCRIPT_MARKS.lastIndex = this.start);
+        for (let match; (match = SCRIPT_MARKS.exec(this.input)) !== null; from = SCRIPT_MARKS.lastIndex) {
+            const second = match[0][1];
+            if (second === "-") this.mode = Mode.Script;
+            else if (second === "!") this.mode = this.mode === Mode.Script ? Mode.ScriptEscaped : this.mode;
+            else if (second !== "/") this.mode = this.mode === Mode.Script ? this.mode : Mode.ScriptDoubleEscaped;
+            else if (this.mode === Mode.ScriptDoubleEscaped) this.mode = Mode.ScriptEscaped;
+            else return this.#textOrEndTag(match.index);
+        }
+        return this.#rest(PARTIAL_MARK, from);
+    }
+
+    #cdata(): Token {
+        const at = this.input.indexOf("]]>", this.start);
+        if (at !== this.start) return at < 0 ? this.#rest(PARTIAL_MARK) : this.#until(at, Token.Text);
+        this.mode = Mode.Data;
+        return this.#until(at + 3, Token.Other);
+    }
+}

@@ -1,0 +1,59 @@
+/* HTMLRewriter bindings (js/runtime/html/). It parses binary strings, which have one character for
+ * each byte. */
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "script/host/host_groups.h"
+#include "script/host/host_trace.h"
+#include "script/jsc/jsvalue.h"
+
+enum { SELECTORS_SIZE = 512 };
+
+/* htmlString(bytes): a binary string */
+static JSValueRef to_string(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                            const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    struct str bytes = {0};
+    if (!jsvalue_bytes(ctx, host_argument(ctx, argc, argv, 0), &bytes))
+        return jsvalue_throw(ctx, exception, "bytes are expected");
+    return jsvalue_latin1(ctx, bytes);
+}
+
+/* htmlBytes(binary string): an ArrayBuffer */
+static JSValueRef to_bytes(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                           const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    JSStringRef string = JSValueToStringCopy(ctx, host_argument(ctx, argc, argv, 0), exception);
+    if (string == NULL)
+        return JSValueMakeUndefined(ctx);
+    const JSChar *chars = JSStringGetCharactersPtr(string);
+    const size_t len = JSStringGetLength(string);
+    char *bytes = mem_alloc(len + 1);
+    for (size_t i = 0; i < len; i++)
+        bytes[i] = (char)(unsigned char)chars[i];
+    JSStringRelease(string);
+    const JSValueRef buffer = jsvalue_array_buffer(ctx, (struct str){bytes, len}, exception);
+    free(bytes);
+    return buffer;
+}
+
+/* htmlTrace(selectors) */
+static JSValueRef trace(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                        const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    (void)exception;
+    char text[SELECTORS_SIZE];
+    struct str selectors = {0};
+    if (jsvalue_into(ctx, host_argument(ctx, argc, argv, 0), text, sizeof(text), &selectors))
+        host_trace_step("rewriter", "transform", selectors, "passed");
+    return JSValueMakeUndefined(ctx);
+}
+
+const struct host_function host_html_functions[] = {
+    {"htmlString", to_string}, {"htmlBytes", to_bytes}, {"htmlTrace", trace}, {NULL, NULL}};
