@@ -14,7 +14,7 @@ export DGATE_BIN ?= $(abspath $(BUILD))/bin
 .DELETE_ON_ERROR:
 .NOTPARALLEL:
 .PHONY: all release fast dev run test e2e lint fuzz fuzz-targets soak soak-cluster test-cluster interop bench format clean help
-.PHONY: interop-llama interop-collector test-kubernetes test-kubernetes-slow bench-kubernetes test-arm64 test-mixed install uninstall types deb image test-packages
+.PHONY: interop-packages interop-llama interop-collector test-kubernetes test-kubernetes-slow bench-kubernetes test-arm64 test-mixed install uninstall types deb image test-packages
 .PHONY: dist test-dist deps-acceptance deps-arm64 test-instructions deps-instructions
 .PHONY: test-slow sanitized test-sanitized test-sanitized-short test-mixed-older release-check
 .PHONY: deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs docs
@@ -107,7 +107,7 @@ test-mixed-older: deps-test release ## the same for the release before it
 	@tools/released f6f50a2 >/dev/null
 	UPGRADE_FROM=f6f50a2 tools/test-e2e tests/mixed/upgrade.test.mjs tests/mixed/f6f50a2/*.test.mjs
 
-release-check: test-slow test-dist test-packages test-mixed-older test-sanitized soak soak-cluster test-kubernetes-slow interop-collector interop-llama test-arm64 ## run the slow suites that CI leaves out (hours; needs root, Go and micromamba)
+release-check: test-slow test-dist test-packages test-mixed-older test-sanitized soak soak-cluster test-kubernetes-slow interop-collector interop-llama interop-packages test-arm64 ## run the slow suites that CI leaves out (hours; needs root, Go and micromamba)
 
 test-kubernetes: deps-test release ## run the Gateway API conformance suite and the chart's tests on a real API server (needs root, Go and micromamba)
 	tests/kubernetes/run
@@ -138,6 +138,9 @@ interop: deps-interop release ## run third-party conformance suites: h2spec, gRP
 	node tests/interop/oauth.mjs
 	node tests/interop/mcp.mjs
 	node tests/interop/llm.mjs
+
+interop-packages: deps-test release ## run programs made of npm packages, and compare their responses with those of workerd
+	node tests/interop/package_tasks.mjs
 
 interop-collector: deps-test release ## export to an OpenTelemetry Collector, which is built first (needs Go)
 	node tests/interop/otel_collector.mjs

@@ -10,6 +10,10 @@ export default ts.config(
         files: ['**/*.mjs', '*.js'],
         languageOptions: { ecmaVersion: 2024, sourceType: 'module', globals: globals.node },
     },
+    {
+        files: ['tests/interop/packages/tasks/**/*.js'],
+        languageOptions: { globals: { ...globals.node, caches: 'readonly', HTMLRewriter: 'readonly', WebSocketPair: 'readonly' } },
+    },
     // DGate 1's modules are CommonJS too.
     { files: ['examples/**/*.js'], languageOptions: { sourceType: 'commonjs' } },
     { files: ['**/*.ts', '**/*.tsx'], extends: [ts.configs.recommended] },

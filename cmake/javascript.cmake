@@ -88,6 +88,11 @@ dgate_js_bundle(DGATE_JS_OBJECTS packages packages/main.ts --format=cjs --target
     --supported:async-await=false --supported:async-generator=false --supported:for-await=false
     --external:buffer --external:process --external:abort-controller
     "--banner:js=(function(module,require){" "--footer:js=})")
+# The node: modules that are built on those, as a function for js/runtime/node/library.ts.
+# --pure removes the deprecation warnings of unenv's url.parse().
+dgate_js_bundle(DGATE_JS_OBJECTS node node/main.ts --format=cjs --target=safari16.4 --external:dgate:runtime
+    --external:node:* --external:util --pure:console.warn
+    "--banner:js=(function(module,require){" "--footer:js=})")
 set(DGATE_JS_GZIP ON) # TypeScript's compiler: 3.6 MB
 dgate_js_bundle(DGATE_JS_OBJECTS compiler compiler/main.ts ${script})
 # The prelude of the modules that the validator generates, which the validator imports as text.

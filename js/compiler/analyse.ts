@@ -154,7 +154,7 @@ class Analysis {
     }
 
     #import(specifier: ts.StringLiteralLike): void {
-        const wrong = importProblem(specifier.text, this.builtins);
+        const wrong = importProblem(specifier.text, this.builtins, this.#isBundle);
         if (wrong !== undefined) this.problems.add(specifier.getStart(), wrong);
         if (this.facts.imports.some((i) => i.name === specifier.text)) return;
         this.facts.imports.push({

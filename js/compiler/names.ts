@@ -1,5 +1,7 @@
 // Names that the runtime knows.
 
+import { CLOUDFLARE, SUPPORTED, UNSUPPORTED } from "../shared/builtin_names";
+
 export const FUNCTIONS = [
     "fetchUpstream",
     "fetchUpstreamUrl",
@@ -22,15 +24,10 @@ const BUILTINS = [
     "dgate/exp",
     "dgate/x",
 ];
-// src/model/module_source.c has the same list.
-const NODE_BUILTINS = [
-    ...["async_hooks", "buffer", "console", "crypto", "events", "process", "stream", "stream/promises", "stream/web"],
-    ...["string_decoder", "url", "util", "util/types"],
-];
 
 // What is wrong with an import's name, if anything. Names of other modules are checked when a route links them.
 // more are built in too, for who runs the compiler elsewhere than in a server.
-export function importProblem(name: string, more: readonly string[]): string | undefined {
+export function importProblem(name: string, more: readonly string[], isBundle: boolean): string | undefined {
     if (more.includes(name)) return undefined;
     if (name.includes("\0")) return "a module name cannot contain a NUL character (U+0000)";
     if (name.endsWith(".json"))
@@ -38,10 +35,12 @@ export function importProblem(name: string, more: readonly string[]): string | u
     const has = BUILTINS.map((n) => `"${n}"`).join(", ");
     if (name.startsWith("dgate/") && !BUILTINS.includes(name))
         return `unknown built-in module "${name}"; available: ${has}`;
-    if (name.startsWith("node:") && !NODE_BUILTINS.includes(name.slice(5))) {
-        const node = NODE_BUILTINS.map((n) => `"node:${n}"`).join(", ");
+    if (name.startsWith("node:") && !SUPPORTED.includes(name.slice(5)) && !(isBundle && UNSUPPORTED.includes(name.slice(5)))) {
+        const node = SUPPORTED.map((n) => `"node:${n}"`).join(", ");
         return `unknown built-in module "${name}"; available: ${node}`;
     }
+    if (name.startsWith("cloudflare:") && !CLOUDFLARE.includes(name))
+        return `unknown built-in module "${name}"; available: ${CLOUDFLARE.map((n) => `"${n}"`).join(", ")}`;
     return undefined;
 }
 

@@ -3,6 +3,7 @@
 import { placeOf, placeOfCall } from "./errors";
 import { formatLine } from "./format";
 import { host, Level } from "./host";
+import { loadNode } from "./node/library";
 
 const LINE_MAX = 4096;
 
@@ -26,6 +27,24 @@ export function logLine(level: Level, module: string, line: string, error?: unkn
     if (host.logs(level, module)) write(level, module, line, placeOf(error), "");
 }
 
+const RARE = /^(clear|count(Reset)?|dir(xml)?|group(Collapsed|End)?|profile(End)?|table|time(End|Log|Stamp)?)$/;
+const isRare = (name: string | symbol): boolean => typeof name === "string" && RARE.test(name);
+
+// Adds the methods that few modules use, unless the module has set its own.
+export function completeConsole(console: Console): object {
+    const methods = loadNode<typeof import("../node/console")>("console").extend(console);
+    return Object.assign(console, { ...methods, ...console });
+}
+
+// The prototype of each console. It adds those methods when the first one is read.
+const rare = new Proxy(
+    {},
+    {
+        get: (target, name, console: Console): unknown => Reflect.get(isRare(name) ? completeConsole(console) : target, name),
+        has: (target, name) => isRare(name) || name in target,
+    },
+);
+
 export function makeConsole(module: string): Console {
     const print = (level: Level, values: unknown[], called: unknown): void => {
         if (!host.logs(level, module)) return;
@@ -42,6 +61,7 @@ export function makeConsole(module: string): Console {
         if (!condition) print(Level.Error, ["assertion failed", ...values], assert);
     };
     return {
+        __proto__: rare,
         log: at(Level.Info),
         info: at(Level.Info),
         debug: at(Level.Debug),
@@ -49,5 +69,5 @@ export function makeConsole(module: string): Console {
         warn: at(Level.Warn),
         error: at(Level.Error),
         assert,
-    };
+    } as Console;
 }

@@ -26,6 +26,7 @@ export const enum Text {
     Certificate,
     UrlPath, // write only: like RawPath, but stripPath applies to it
     Target,
+    Connection, // a line each for the protocol, the TLS cipher suite and the country
 }
 
 export const enum Num {
@@ -307,7 +308,7 @@ export interface Host {
     bodyStream(handle: number, side: Side): number | undefined;
     // For the coding of the upstream's body; undefined when it has none that is known.
     decoder(handle: number, ofStream?: boolean): object | undefined;
-    decoderFor(isGzip: boolean): object; // else for deflate, with or without the zlib header
+    decoderFor(coding: "gzip" | "deflate" | "br" | "zstd"): object; // deflate: with or without the zlib header
     // What comes next, or undefined when the next piece is needed; the piece is undefined while more may come of the last.
     decodeNext(decoder: object, piece: ArrayBuffer | Uint8Array | undefined): ArrayBuffer | undefined;
     decodeEnd(decoder: object): void; // throws when the body may not end here
@@ -317,8 +318,11 @@ export interface Host {
     streamEnd(handle: number, error: string | undefined): void;
 
     compressor(format: string): object | undefined;
-    compress(compressor: object, chunk: Uint8Array | undefined): ArrayBuffer; // at most 64 KiB; undefined: the end
+    compress(compressor: object, chunk: Uint8Array | undefined, flush?: boolean): ArrayBuffer; // at most 64 KiB; undefined: the end
     packages(): (module: { exports: unknown }, require: (name: string) => unknown) => void; // js/packages/main.ts
+    nodeLibrary: Host["packages"]; // js/node/main.ts
+    architecture(): string;
+    makeFunction(parameters: string, body: string): unknown; // undefined: this is not top-level code
 
     encode(text: string): ArrayBuffer;
     decode(bytes: ArrayBuffer | ArrayBufferView, fatal: boolean): string | undefined;
@@ -374,6 +378,10 @@ export interface Host {
         additionalData: Bytes,
         data: Bytes,
     ): ArrayBuffer | undefined;
+    cipherOpen(name: string, encrypt: boolean, key: Uint8Array, iv: Uint8Array): object | undefined;
+    cipherPadding(cipher: object, isOn: boolean): void;
+    cipherUpdate(cipher: object, data: Uint8Array, isAdditionalData: boolean): ArrayBuffer | undefined;
+    cipherFinal(cipher: object, tag: Uint8Array | undefined): ArrayBuffer | undefined; // the last block, or the tag
     keyOaep(key: object, encrypt: boolean, hash: HashAlgorithm, label: Bytes, data: Bytes): ArrayBuffer | undefined;
     keyDerive(key: object, peer: object): ArrayBuffer | undefined;
     pbkdf2(hash: HashAlgorithm, password: Bytes, salt: Bytes, iterations: number, bytes: number): ArrayBuffer | undefined;

@@ -1,7 +1,7 @@
 // Module instance: a module's code and top-level variables, CommonJS inside. It belongs to one route,
 // or to all routes that share it (shared_instances.ts).
 
-import { builtins, type MakeBuiltin } from "./builtins";
+import { builtinNamed, type MakeBuiltin } from "./builtins";
 import { makeConsole, type Console } from "./console";
 import { visitNumber } from "./current";
 import { addSource, GatewayError, removeSource } from "./errors";
@@ -66,7 +66,7 @@ function resolveName(from: string, name: string): string {
 
 // Names that no module of a route stands in for.
 export function isOurs(name: string): boolean {
-    return name === "dgate" || name.startsWith("dgate/") || name.startsWith("node:");
+    return name === "dgate" || name.startsWith("dgate/") || name.startsWith("node:") || name.startsWith("cloudflare:");
 }
 
 export class Instance {
@@ -108,7 +108,7 @@ export class Instance {
 
     resolve(name: string): Instance | MakeBuiltin | undefined {
         const found = this.#find(name);
-        return found !== undefined && !isOurs(name) ? found : (builtins[name.replace(/^node:/, "")] ?? found);
+        return found !== undefined && !isOurs(name) ? found : (builtinNamed(name) ?? found);
     }
 
     // The modules of the route that it imports.

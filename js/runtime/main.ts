@@ -20,14 +20,18 @@ import { host, Level } from "./host";
 import { installAsyncContext } from "./async_context";
 import { installAwaiter } from "./awaiter";
 import { drain, installBudget, watchSource } from "./budget";
+import { builtinNamed } from "./builtins";
 import { fetch } from "./builtins/http";
 import { run, sweepContexts } from "./chain";
 import { logLine, makeConsole } from "./console";
 import { beginCall, setCurrent, sweepRequests, takeWaiting, visitNumber } from "./current";
 import { TextDecoder, TextEncoder } from "./encoding";
 import { installDigits } from "./digits";
+import { makeFunction } from "./dynamic_function";
 import { describe, describeAll, moduleOf } from "./errors";
 import { Headers } from "./fields";
+import { process } from "./node/process";
+import { registry } from "./node/registry";
 import { Program } from "./program";
 import { disconnect, end, isAbortError } from "./request_end";
 import { Request } from "./web/request";
@@ -45,30 +49,27 @@ installBudget();
 installAsyncContext();
 installAwaiter();
 installDigits();
+registry.builtin = (name) => builtinNamed(name);
+registry.entry = visitNumber;
 
 function queueMicrotask(callback: unknown): void {
     if (typeof callback !== "function") throw new TypeError("queueMicrotask() takes a function");
     void Promise.resolve().then(() => (callback as () => void)());
 }
 
-function nextTick(callback: unknown, ...args: unknown[]): void {
-    if (typeof callback !== "function") throw new TypeError("process.nextTick() takes a function");
-    queueMicrotask(() => void callback(...args));
-}
-
-// host name, then names and values of the variables that the configuration lets modules see
-function makeProcess(flat: readonly string[]): object {
-    const env: Record<string, string> = {};
-    for (let i = 1; i + 1 < flat.length; i += 2) env[flat[i] as string] = flat[i + 1] as string;
-    // version is the release of Node.js whose API the node: modules follow. Without versions.node, libraries do not take this for Node.js.
-    return { env, host: flat[0], nextTick, version: "v22.0.0", versions: {} };
-}
+// The engine's own constructor always throws.
+const DynamicFunction = function Function(...args: unknown[]): unknown {
+    return makeFunction(args);
+};
+Object.defineProperty(DynamicFunction, "prototype", { value: Function.prototype, writable: false });
+Object.defineProperty(Function.prototype, "constructor", { value: DynamicFunction });
+Object.defineProperty(globalThis, "Function", { value: DynamicFunction });
+Object.defineProperty(DynamicFunction, "name", { value: "Function" });
 
 const globals: Record<string, unknown> = {
     ...timers,
     ...webGlobals,
     console: makeConsole(""),
-    process: makeProcess(host.environment()),
     queueMicrotask,
 };
 for (const [name, value] of Object.entries(globals))
@@ -88,6 +89,7 @@ defineLazily(["Headers"], () => ({ Headers }));
 defineLazily(["Request"], () => ({ Request }));
 defineLazily(["Response"], () => ({ Response }));
 defineLazily(["TextDecoder", "TextEncoder"], () => ({ TextDecoder, TextEncoder }));
+defineLazily(["process"], () => ({ process }));
 defineLazyGlobals();
 
 // What src/script/realm.c calls, in the order of its enum realm_function.

@@ -2,6 +2,7 @@
 // requests may wait for the same promises.
 
 import { settled } from "./budget";
+import { snapshotFacts } from "./connection_facts";
 import { currentRequest, type RequestState } from "./current";
 import { host } from "./host";
 import { domException } from "./web/dom_exception";
@@ -60,6 +61,7 @@ export class ClientSignal implements Signal {
 export function snapshotRequest(request: Request): void {
     void request.url;
     void request.headers;
+    snapshotFacts(currentRequest());
 }
 
 // Keeps the timers, fetches and store calls of a request going until the promise has settled.

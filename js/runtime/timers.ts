@@ -5,6 +5,7 @@ import { logLine } from "./console";
 import { describeAll, moduleOf } from "./errors";
 import { host, Level } from "./host";
 import { isLate, isParked, lateResult } from "./request_end";
+import { Timeout } from "./timeout";
 import { toolHook } from "./tool_hook";
 
 type Callback = (...args: unknown[]) => void;
@@ -63,11 +64,14 @@ export function sweepTimers(isAlive: (handle: number) => boolean): void {
     for (const [ticket, handle] of owners) if (!isAlive(handle)) owners.delete(ticket);
 }
 
+const timeout = (...timer: Parameters<typeof start>): Timeout => new Timeout(() => start(...timer), stop);
+const clear = (timer: unknown): void => (timer instanceof Timeout ? void timer.close() : stop(timer));
+
 export const timers = {
-    setTimeout: (f?: unknown, ms?: unknown, ...args: unknown[]) => start("setTimeout", f, ms, false, args),
-    setInterval: (f?: unknown, ms?: unknown, ...args: unknown[]) => start("setInterval", f, ms, true, args),
-    setImmediate: (f?: unknown, ...args: unknown[]) => start("setImmediate", f, 0, false, args),
-    clearTimeout: (timer?: unknown) => stop(timer),
-    clearInterval: (timer?: unknown) => stop(timer),
-    clearImmediate: (timer?: unknown) => stop(timer),
+    setTimeout: (f?: unknown, ms?: unknown, ...args: unknown[]) => timeout("setTimeout", f, ms, false, args),
+    setInterval: (f?: unknown, ms?: unknown, ...args: unknown[]) => timeout("setInterval", f, ms, true, args),
+    setImmediate: (f?: unknown, ...args: unknown[]) => timeout("setImmediate", f, 0, false, args),
+    clearTimeout: (timer?: unknown) => clear(timer),
+    clearInterval: (timer?: unknown) => clear(timer),
+    clearImmediate: (timer?: unknown) => clear(timer),
 };

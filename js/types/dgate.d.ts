@@ -878,7 +878,7 @@ interface DGateSignal {
 type DGateHeadersInit = Headers | DGateFields | Iterable<readonly [string, string]> | Record<string, unknown>;
 
 /** The body types of Request and Response, including FormData. */
-type DGateBodyInit = DGateBytes | URLSearchParams | ReadableStream<Uint8Array> | Iterable<[string, any]> | null;
+type DGateBodyInit = DGateBytes | URLSearchParams | ReadableStream<Uint8Array> | AsyncIterable<DGateBytes> | Iterable<[string, any]> | null;
 
 interface DGateRequestInit {
     method?: string;

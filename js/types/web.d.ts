@@ -25,6 +25,17 @@ declare class Request implements DGateBody {
     readonly redirect: "follow" | "error" | "manual";
     readonly signal: AbortSignal;
     readonly duplex: "half";
+    /** Facts of the client's connection. Only the client's request and its copies have them. */
+    readonly cf?: {
+        /** "HTTP/1.1", "HTTP/2" or "HTTP/3". */
+        readonly httpProtocol: string;
+        /** "TLSv1.2" or "TLSv1.3"; "" without TLS. */
+        readonly tlsVersion: string;
+        /** OpenSSL's name of the cipher suite; "" without TLS. */
+        readonly tlsCipher: string;
+        /** The ISO 3166-1 code, if the server has a GeoIP database that knows the client. */
+        readonly country?: string;
+    };
     clone(): Request;
     readonly body: ReadableStream<Uint8Array> | null;
     readonly bodyUsed: boolean;
@@ -284,6 +295,18 @@ interface DGateConsole {
     error(...values: unknown[]): void;
     /** Logs an error if condition is falsy. */
     assert(condition: unknown, ...values: unknown[]): void;
+    count(label?: string): void;
+    countReset(label?: string): void;
+    time(label?: string): void;
+    timeLog(label?: string, ...values: unknown[]): void;
+    timeEnd(label?: string): void;
+    dir(value: unknown, options?: { depth?: number | null }): void;
+    /** Logs the rows as one line. */
+    table(rows: unknown): void;
+    /** Logs the label. Later lines are not indented. */
+    group(...label: unknown[]): void;
+    groupCollapsed(...label: unknown[]): void;
+    groupEnd(): void;
 }
 declare const console: DGateConsole;
 
@@ -302,12 +325,32 @@ declare const process: {
     /** The release of Node.js whose API the node: modules follow. */
     readonly version: string;
     readonly versions: Record<string, string | undefined>;
+    readonly platform: string;
+    readonly arch: string;
+    cwd(): string;
+    /** Seconds since the namespace's JavaScript context started. */
+    uptime(): number;
+    hrtime: { (since?: [number, number]): [number, number]; bigint(): bigint };
+    /** Each write() is one log line. */
+    readonly stdout: { write(data: string | Uint8Array): boolean };
+    readonly stderr: { write(data: string | Uint8Array): boolean };
+    emitWarning(warning: string | Error): void;
+    getBuiltinModule(name: string): any;
 };
 
 declare function fetch(input: string | URL | Request, options?: DGateFetchOptions): Promise<Response>;
-declare function setTimeout(callback: (...args: any[]) => void, ms?: number, ...args: any[]): number;
-declare function setInterval(callback: (...args: any[]) => void, ms?: number, ...args: any[]): number;
-declare function setImmediate(callback: (...args: any[]) => void, ...args: any[]): number;
+/** A timer, as in Node.js. It is an object that converts to a number. */
+type DGateTimeout = number & {
+    ref(): DGateTimeout;
+    unref(): DGateTimeout;
+    hasRef(): boolean;
+    /** Restarts the timer, also after it has fired. */
+    refresh(): DGateTimeout;
+    close(): DGateTimeout;
+};
+declare function setTimeout(callback: (...args: any[]) => void, ms?: number, ...args: any[]): DGateTimeout;
+declare function setInterval(callback: (...args: any[]) => void, ms?: number, ...args: any[]): DGateTimeout;
+declare function setImmediate(callback: (...args: any[]) => void, ...args: any[]): DGateTimeout;
 declare function clearTimeout(timer: number | undefined): void;
 declare function clearInterval(timer: number | undefined): void;
 declare function clearImmediate(timer: number | undefined): void;
@@ -798,7 +841,7 @@ interface DGateUrlModule {
 type DGateUrl = URL;
 type DGateUrlSearchParams = URLSearchParams;
 
-/** A subset of Node.js's url module: URL, URLSearchParams and IDNA conversion. */
+/** A subset of Node.js's url module. */
 declare module "url" {
     export const URL: DGateUrlModule["URL"];
     export type URL = DGateUrl;
@@ -808,7 +851,14 @@ declare module "url" {
     export const domainToASCII: DGateUrlModule["domainToASCII"];
     /** Converts "xn--bcher-kva.example" to "bücher.example". Returns "" for an invalid host. */
     export const domainToUnicode: DGateUrlModule["domainToUnicode"];
-    const url: DGateUrlModule;
+    /** The legacy parser. Prefer URL. */
+    export function parse(url: string, parseQuery?: boolean, slashesDenoteHost?: boolean): Record<string, any>;
+    export function format(url: object | string, options?: object): string;
+    export function resolve(from: string, to: string): string;
+    export function fileURLToPath(url: string | DGateUrl): string;
+    export function pathToFileURL(path: string): DGateUrl;
+    export function urlToHttpOptions(url: DGateUrl): Record<string, any>;
+    const url: typeof import("url");
     export default url;
 }
 
@@ -824,7 +874,8 @@ declare module "util" {
      * next value, %c skips one, and %% is "%".
      */
     export function format(...values: unknown[]): string;
-    export function inspect(value: unknown, options?: { depth?: number | null }): string;
+    export function inspect(value: unknown, options?: { depth?: number | null; [option: string]: unknown }): string;
+    export function isDeepStrictEqual(a: unknown, b: unknown): boolean;
     export function promisify(f: (...args: any[]) => unknown): (...args: any[]) => Promise<any>;
     export function callbackify(f: (...args: any[]) => Promise<unknown>): (...args: any[]) => void;
     export function deprecate<F extends (...args: any[]) => unknown>(f: F, message: string): F;
@@ -889,6 +940,25 @@ declare module "node:crypto" {
         export(options?: { format: "der"; type: "spki" | "pkcs8" }): Buffer;
         equals(other: KeyObject): boolean;
     }
+    export interface Cipheriv {
+        update(data: Data, inputEncoding?: string): Buffer;
+        update(data: Data, inputEncoding: string | undefined, outputEncoding: string): string;
+        final(): Buffer;
+        final(outputEncoding: string): string;
+        setAutoPadding(isOn?: boolean): this;
+        setAAD(data: Data): this;
+        getAuthTag(): Buffer;
+    }
+    export interface Decipheriv extends Omit<Cipheriv, "getAuthTag" | "setAAD" | "setAutoPadding"> {
+        setAutoPadding(isOn?: boolean): this;
+        setAAD(data: Data): this;
+        setAuthTag(tag: Data, encoding?: string): this;
+    }
+    export function createCipheriv(algorithm: string, key: Data | KeyObject, iv: Data | null, options?: { authTagLength?: number }): Cipheriv;
+    export function createDecipheriv(algorithm: string, key: Data | KeyObject, iv: Data | null, options?: { authTagLength?: number }): Decipheriv;
+    export function getCiphers(): string[];
+    export function publicEncrypt(key: Key, data: Data): Buffer;
+    export function privateDecrypt(key: Key, data: Data): Buffer;
     export function createHash(algorithm: string): Hash;
     export function createHmac(algorithm: string, key: Data | KeyObject): Hmac;
     export function hash(algorithm: string, data: Data, encoding?: string): string;
@@ -912,7 +982,7 @@ declare module "node:crypto" {
     export function createVerify(algorithm: string): Verify;
     export function sign(algorithm: string | null, data: Data, key: Key): Buffer;
     export function verify(algorithm: string | null, data: Data, key: Key, signature: DGateBufferSource): boolean;
-    export const constants: Record<"RSA_PKCS1_PADDING" | "RSA_PKCS1_PSS_PADDING" | `RSA_PSS_SALTLEN_${"DIGEST" | "MAX_SIGN" | "AUTO"}`, number>;
+    export const constants: Record<"RSA_PKCS1_PADDING" | "RSA_PKCS1_OAEP_PADDING" | "RSA_PKCS1_PSS_PADDING" | `RSA_PSS_SALTLEN_${"DIGEST" | "MAX_SIGN" | "AUTO"}`, number>;
     export const subtle: DGateSubtleCrypto;
     export const webcrypto: typeof crypto;
     const all: typeof import("node:crypto");
@@ -935,15 +1005,43 @@ declare module "node:events" {
         eventNames(): (string | symbol)[];
         setMaxListeners(count: number): this;
     }
-    export function once(emitter: EventEmitter | EventTarget, name: string | symbol): Promise<any[]>;
+    export function once(emitter: EventEmitter | EventTarget, name: string | symbol, options?: { signal?: AbortSignal }): Promise<any[]>;
     export function on(emitter: EventEmitter, name: string | symbol, options?: { signal?: AbortSignal }): AsyncIterable<any[]>;
     export default EventEmitter;
 }
 
+declare module "cloudflare:workers" {
+    /** The environment variables that modules may read, and the namespace's current secrets. */
+    export const env: Readonly<Record<string, string | undefined>>;
+    /** Lets the promise, and the work it awaits, continue after the response. */
+    export function waitUntil(promise: Promise<unknown>): void;
+    /** The base of a class that is the default export. Each request gets an instance. */
+    export class WorkerEntrypoint<Env = Record<string, string | undefined>> {
+        constructor(ctx: unknown, env: Env);
+        protected ctx: import("dgate").ExecutionContext;
+        protected env: Env;
+    }
+}
+
 // These have the API of Node.js, without types of their own here.
+declare module "node:assert";
+declare module "node:assert/strict";
+declare module "node:diagnostics_channel";
+declare module "node:http";
+declare module "node:https";
+declare module "node:os";
+declare module "node:path";
+declare module "node:path/posix";
+declare module "node:perf_hooks";
 declare module "node:process";
+declare module "node:querystring";
 declare module "node:stream";
+declare module "node:stream/consumers";
 declare module "node:stream/promises";
 declare module "node:stream/web";
 declare module "node:string_decoder";
+declare module "node:timers";
+declare module "node:timers/promises";
+declare module "node:tty";
 declare module "node:util/types";
+declare module "node:zlib";

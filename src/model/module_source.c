@@ -1,9 +1,36 @@
 #include "model/module_source.h"
 
-/* js/compiler/names.ts and js/runtime/builtins/index.ts have the same list. */
+/* js/shared/builtin_names.ts has the same list. */
 const char *const module_source_node_modules[] = {
-    "async_hooks",     "buffer",     "console",        "crypto", "events", "process",    "stream",
-    "stream/promises", "stream/web", "string_decoder", "url",    "util",   "util/types", NULL,
+    "assert",
+    "assert/strict",
+    "async_hooks",
+    "buffer",
+    "console",
+    "crypto",
+    "diagnostics_channel",
+    "events",
+    "http",
+    "https",
+    "os",
+    "path",
+    "path/posix",
+    "perf_hooks",
+    "process",
+    "querystring",
+    "stream",
+    "stream/consumers",
+    "stream/promises",
+    "stream/web",
+    "string_decoder",
+    "timers",
+    "timers/promises",
+    "tty",
+    "url",
+    "util",
+    "util/types",
+    "zlib",
+    NULL,
 };
 
 size_t module_source_code_size(struct str source)
@@ -31,5 +58,5 @@ bool module_source_is_node(struct str specifier)
 bool module_source_is_reserved(struct str specifier)
 {
     return str_eq(specifier, STR("dgate")) || str_starts(specifier, STR("dgate/")) ||
-           str_starts(specifier, STR("node:"));
+           str_starts(specifier, STR("node:")) || str_starts(specifier, STR("cloudflare:"));
 }

@@ -25,7 +25,7 @@ extern const char *const module_source_node_modules[];
 /* Returns true for one of those names. */
 bool module_source_is_node(struct str specifier);
 
-/* Returns true for "dgate", "dgate/..." and "node:...", which no module of a route can provide. */
+/* Returns true for "dgate", "dgate/...", "node:..." and "cloudflare:...", which no module of a route can provide. */
 bool module_source_is_reserved(struct str specifier);
 
 #endif

@@ -26,10 +26,10 @@ static void set_property(JSContextRef ctx, JSObjectRef object, const char *name,
     JSStringRelease(key);
 }
 
-static void disable_eval(JSGlobalContextRef ctx)
+void realm_disable_eval(const struct realm *r)
 {
-    JSStringRef message = constant("eval and Function are not available in modules");
-    JSGlobalContextSetEvalEnabled(ctx, false, message);
+    JSStringRef message = constant("eval and code generation are not available in modules");
+    JSGlobalContextSetEvalEnabled(r->ctx, false, message);
     JSStringRelease(message);
 }
 
@@ -90,7 +90,7 @@ static struct realm *create(struct js_engine *engine, struct str ns)
     r->ctx = JSGlobalContextCreateInGroup(r->shard->group, NULL);
     heap_owner_init(&r->memory, r->ctx);
     engine->realms_created++;
-    disable_eval(r->ctx);
+    realm_disable_eval(r);
     script_queue_share_init(&r->share);
     r->last_use = ++r->vm->uses;
     hmap_add(&engine->realms, &r->node, str_of(r->ns));

@@ -79,6 +79,9 @@ void realm_retire(struct realm *r);
  * them. */
 void realm_abandon(struct realm *r);
 
+/* Makes eval() and the engine's function constructors throw, as they do in a new realm. */
+void realm_disable_eval(const struct realm *r);
+
 /* Reports that a program left the realm. */
 void realm_program_removed(struct realm *r);
 

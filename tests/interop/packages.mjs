@@ -1,17 +1,15 @@
 // make interop: programs made of popular npm packages, bundled by dgate-cli, must respond on DGate with its default
 // limits as they do on workerd. Arguments select programs by name.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { once } from 'node:events';
-import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { cli } from '../e2e/lib/cli.mjs';
-import { freePort, until, withGateway } from '../e2e/lib/gateway.mjs';
+import { withGateway } from '../e2e/lib/gateway.mjs';
 import { install, PROJECT } from './packages/install.mjs';
 import { mockHandler } from './packages/mock.mjs';
+import { startWorkerd } from './packages/workerd.mjs';
 
 const COMPARED_HEADERS = ['content-type', 'content-encoding', 'etag', 'access-control-allow-origin'];
 
@@ -60,29 +58,6 @@ const PROGRAMS = {
     sentry: [['/a', /"path":"\/sentry\/a".*"RangeError"/]],
     supabase: [['/', /id=eq\.7/]],
 };
-
-/** Starts workerd with the bundle. wrangler would provide require() for the node: modules. */
-async function startWorkerd(dir, bundle) {
-    const port = await freePort();
-    writeFileSync(join(dir, 'worker.js'), `const require = (name) => process.getBuiltinModule(name);\n${bundle}`);
-    writeFileSync(join(dir, 'workerd.capnp'), `using Workerd = import "/workerd/workerd.capnp";
-const config :Workerd.Config = (
-    services = [
-        (name = "main", worker = (modules = [(name = "worker.js", esModule = embed "worker.js")], compatibilityDate = "2026-01-01", compatibilityFlags = ["nodejs_compat"])),
-        (name = "internet", network = (allow = ["local"])),
-    ],
-    sockets = [(name = "http", address = "127.0.0.1:${port}", http = (), service = "main")],
-);`);
-    const binary = join(PROJECT, `node_modules/@cloudflare/workerd-linux-${process.arch === 'arm64' ? 'arm64' : '64'}/bin/workerd`);
-    const child = spawn(binary, ['serve', '--control-fd=3', 'workerd.capnp'], { cwd: dir, stdio: ['ignore', 'ignore', 'pipe', 'pipe'] });
-    const workerd = { url: `http://127.0.0.1:${port}`, log: '', stop: () => child.kill('SIGKILL') };
-    let listens = false;
-    child.stderr.on('data', (chunk) => (workerd.log += chunk));
-    child.stdio[3].on('data', () => (listens = true));
-    await until('workerd listens or exits', () => listens || child.exitCode !== null, 60000);
-    assert.ok(listens, workerd.log);
-    return workerd;
-}
 
 /** Sends the requests with a cookie jar, and returns the responses without random values and times. */
 async function responsesOf(base, requests, mock) {

@@ -57,7 +57,7 @@ export interface Call {
 function bodyOf(body: unknown, headers: Headers): Bytes | Content | Stream {
     if (body === undefined || body === null) return null;
     if (body instanceof ArrayBuffer || ArrayBuffer.isView(body)) return requireBytes(body);
-    const isPlain = Object.getPrototypeOf(body) === Object.prototype;
+    const isPlain = Object.getPrototypeOf(body) === Object.prototype && !(Symbol.asyncIterator in (body as object));
     const { content, type } = isPlain ? { content: jsonText(body), type: "application/json" } : extract(body);
     if (type !== undefined) addMissing(headers, "content-type", type);
     return content;

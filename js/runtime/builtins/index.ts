@@ -1,6 +1,8 @@
 // The modules that import finds without a route's help. Each is made for the module that imports it.
 
-import { makeConsole } from "../console";
+import { completeConsole, makeConsole } from "../console";
+import { UNSUPPORTED } from "../../shared/builtin_names";
+import { addLazily, loadNode } from "../node/library";
 import { once } from "../once";
 import { makeCrypto } from "./crypto";
 import { dgateFunctions } from "./dgate";
@@ -16,8 +18,8 @@ declare function require(name: string): unknown;
 export type MakeBuiltin = (module: string) => object;
 
 // An ES module whose default export is itself.
-function esModule(members: Record<string, unknown>): object {
-    const out = { ...members };
+function esModule(members: object): object {
+    const out = Object.defineProperties({}, Object.getOwnPropertyDescriptors(members));
     Object.defineProperty(out, "__esModule", { value: true });
     Object.defineProperty(out, "default", { value: out });
     return Object.freeze(out);
@@ -28,12 +30,13 @@ const toolModule = once(() => esModule(tool));
 const dgateUtilModule = once(() => esModule(util));
 // For what is tried out before it gets a name of its own: nothing at present.
 const experimentalModule = esModule({});
+const LEGACY_URL = ["fileURLToPath", "format", "parse", "pathToFileURL", "resolve", "resolveObject", "Url", "urlToHttpOptions"];
 let urlModule: object | undefined;
 let bufferModule: object | undefined;
 const nodeStream = () => require("../node/stream") as typeof import("../node/stream");
 const nodeUtil = () => require("../node/util") as typeof import("../node/util");
 
-export const builtins: Record<string, MakeBuiltin | undefined> = {
+const builtins: Record<string, MakeBuiltin | undefined> = {
     __proto__: null as never,
     dgate: (module) =>
         esModule({
@@ -58,12 +61,11 @@ export const builtins: Record<string, MakeBuiltin | undefined> = {
     "dgate/policies/validate": () => (require("../node/packages") as typeof import("../node/packages")).loadPackage("validate") as object,
     buffer: () =>
         (bufferModule ??= esModule((require("../web/buffer") as typeof import("../web/buffer")).bufferModule)),
-    console: (module) => esModule({ ...makeConsole(module) }),
+    console: (module) => esModule(completeConsole(makeConsole(module))),
     url: () =>
-        (urlModule ??= esModule({
-            ...(require("../web/url") as typeof import("../web/url")),
-            ...(require("./url") as typeof import("./url")),
-        })),
+        (urlModule ??= esModule(
+            addLazily({ ...(require("../web/url") as typeof import("../web/url")), ...(require("./url") as typeof import("./url")) }, "url", LEGACY_URL),
+        )),
     async_hooks: once(() => esModule({ ...(require("../node/async_hooks") as typeof import("../node/async_hooks")) })),
     crypto: () => (require("../node/crypto") as typeof import("../node/crypto")).cryptoModule,
     events: () => (require("../node/events") as typeof import("../node/events")).eventsModule,
@@ -74,4 +76,28 @@ export const builtins: Record<string, MakeBuiltin | undefined> = {
     string_decoder: () => (require("../node/packages") as typeof import("../node/packages")).loadPackage("stringDecoder") as object,
     util: () => nodeUtil().utilModule,
     "util/types": () => nodeUtil().utilModule.types,
+    assert: () => loadNode("assert"),
+    "assert/strict": () => loadNode<{ strict: object }>("assert").strict,
+    diagnostics_channel: () => loadNode("diagnosticsChannel"),
+    http: () => loadNode<{ http: object }>("http").http,
+    https: () => loadNode<{ https: object }>("http").https,
+    os: () => loadNode("os"),
+    path: () => loadNode("path"),
+    "path/posix": () => loadNode("path"),
+    perf_hooks: () => loadNode("perfHooks"),
+    querystring: () => loadNode("querystring"),
+    "stream/consumers": () => loadNode("streamConsumers"),
+    timers: () => loadNode<{ timers: object }>("timers").timers,
+    "timers/promises": () => loadNode<{ promises: object }>("timers").promises,
+    tty: () => loadNode("tty"),
+    zlib: () => loadNode("zlib"),
+    "cloudflare:workers": once(() => esModule((require("./cloudflare_workers") as typeof import("./cloudflare_workers")).workersModule)),
 };
+
+// Only a name with "node:" finds the stub of an unsupported module.
+export function builtinNamed(name: string): MakeBuiltin | undefined {
+    const bare = name.replace(/^node:/, "");
+    const found = builtins[bare];
+    if (found !== undefined || bare === name || !UNSUPPORTED.includes(bare)) return found;
+    return () => loadNode<typeof import("../../node/unsupported")>("unsupported").unsupportedModule(bare);
+}

@@ -1,9 +1,11 @@
-// node:crypto: hashes, HMAC, random values, key derivation, signatures and key objects.
+// node:crypto: hashes, HMAC, random values, key derivation, signatures, ciphers and key objects.
 
 import { hashForm, host } from "../host";
 import type { Params } from "../web/subtle/algorithms";
 import { bufferOf, bytesOf, callBack, concat, HASHES, hashNamed, integerIn, nodeError, output, type NodeBuffer } from "./bytes";
 import { createPrivateKey, createPublicKey, createSecretKey, generateKeyPairSync, KeyObject, secretOf } from "./keys";
+import { loadNode } from "./library";
+import { oaep } from "./rsa_cipher";
 import { scrypt, scryptSync } from "./scrypt";
 import { constants, Sign, sign, Verify, verify } from "./signatures";
 
@@ -113,8 +115,15 @@ Object.defineProperty(generateKeyPair, Symbol.for("nodejs.util.promisify.custom"
     value: (type: unknown, options?: Params) => new Promise((resolve) => resolve(generateKeyPairSync(type, options))),
 });
 
+const ciphers = () => loadNode<typeof import("../../node/ciphers")>("ciphers");
+
+const cipherMaker = (isEncrypt: boolean) => (algorithm: unknown, key: unknown, iv: unknown, options?: Params): object =>
+    new (ciphers().Cipher)(isEncrypt, algorithm, secretOf(key), iv, options);
+
 export const cryptoModule = {
-    constants,
+    constants: { ...constants, RSA_PKCS1_OAEP_PADDING: 4 },
+    createCipheriv: cipherMaker(true),
+    createDecipheriv: cipherMaker(false),
     createHash: (algorithm: unknown): Hash => new Hash(algorithm),
     createHmac: (algorithm: unknown, key: unknown): Hmac => new Hmac(algorithm, secretOf(key)),
     createPrivateKey,
@@ -124,6 +133,7 @@ export const cryptoModule = {
     createVerify: (algorithm: unknown): Verify => new Verify(algorithm),
     generateKeyPair,
     generateKeyPairSync,
+    getCiphers: (): string[] => ciphers().getCiphers(),
     getHashes: (): string[] => [...HASHES],
     getRandomValues: (view: unknown): unknown => webcrypto.getRandomValues(view),
     hash: (algorithm: unknown, data: unknown, encoding: unknown = "hex"): NodeBuffer | string => new Hash(algorithm).update(data).digest(encoding),
@@ -134,6 +144,8 @@ export const cryptoModule = {
     KeyObject,
     pbkdf2: withCallback(pbkdf2Sync),
     pbkdf2Sync,
+    privateDecrypt: (key: unknown, data: unknown): NodeBuffer => oaep(false, key, data),
+    publicEncrypt: (key: unknown, data: unknown): NodeBuffer => oaep(true, key, data),
     randomBytes,
     randomFill: withCallback(randomFillSync),
     randomFillSync,

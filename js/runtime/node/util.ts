@@ -1,18 +1,37 @@
-// node:util: the package util, with the formatting of console.
+// node:util: the package util, with the formatting of console and the inspect() of Node.js.
 
 import { format } from "../format";
+import { loadNode } from "./library";
 import { loadPackage } from "./packages";
 
-const { TextDecoder, TextEncoder } = globalThis as unknown as Record<string, unknown>;
-const util = loadPackage("util") as { types: object; inspect: object; promisify: (f: unknown) => unknown };
+const scope = globalThis as unknown as Record<string, unknown>;
+const util = loadPackage("util") as { types: object; promisify: (f: unknown) => unknown };
 
 // The package has a symbol of its own; libraries use the registered one.
 const CUSTOM = Symbol.for("nodejs.util.promisify.custom");
 
 function promisify(f: unknown): unknown {
+    for (const name of ["setTimeout", "setImmediate"])
+        if (f === scope[name]) return loadNode<{ promises: Record<string, unknown> }>("timers").promises[name];
     return (f as Record<symbol, unknown> | undefined)?.[CUSTOM] ?? util.promisify(f);
 }
 
-Object.assign(util.inspect, { custom: Symbol.for("nodejs.util.inspect.custom") });
+type Call = (...args: unknown[]) => unknown;
+const forward = (part: "inspect" | "comparisons", name: string): Call => (...args) => (loadNode<Record<string, Call>>(part)[name] as Call)(...args);
 
-export const utilModule = { ...util, format, promisify: Object.assign(promisify, { custom: CUSTOM }), TextDecoder, TextEncoder };
+// Many packages read inspect.custom, and never call inspect().
+const inspect = Object.assign(forward("inspect", "inspect"), { custom: Symbol.for("nodejs.util.inspect.custom") });
+for (const name of ["colors", "defaultOptions", "styles"])
+    Object.defineProperty(inspect, name, { get: () => loadNode<{ inspect: Record<string, unknown> }>("inspect").inspect[name] });
+
+export const utilModule = {
+    ...util,
+    format,
+    formatWithOptions: forward("inspect", "formatWithOptions"),
+    inspect,
+    isDeepStrictEqual: forward("comparisons", "isDeepStrictEqual"),
+    promisify: Object.assign(promisify, { custom: CUSTOM }),
+    stripVTControlCharacters: forward("inspect", "stripVTControlCharacters"),
+    TextDecoder: scope.TextDecoder,
+    TextEncoder: scope.TextEncoder,
+};

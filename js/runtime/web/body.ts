@@ -9,6 +9,7 @@ import { once } from "../once";
 import type { Blob } from "./blob";
 import { origins, type BodyOrigin } from "./body_origin";
 import type { FormData } from "./form_data";
+import { iterate } from "./iterable_body";
 import { isInstance } from "./load";
 import { NativeStream } from "./native_stream";
 import { readAll, type Use } from "./read_all";
@@ -65,6 +66,7 @@ export function extract(body: unknown): Extracted {
         const { bytes, contentType } = forms().formDataToBytes(body as FormData);
         return { content: bytes, type: contentType };
     }
+    if (Symbol.asyncIterator in Object(body)) return { content: byteStream(...iterate(body as AsyncIterable<unknown>)), type: undefined };
     return { content: `${body as string}`, type: "text/plain;charset=UTF-8" };
 }
 

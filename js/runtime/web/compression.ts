@@ -57,7 +57,7 @@ export class DecompressionStream {
     readonly #readable: Stream;
 
     constructor(format?: unknown) {
-        const isGzip = requireFormat(format) === "gzip";
+        const coding = requireFormat(format) === "gzip" ? "gzip" : "deflate";
         let isEmpty = true;
         const transformer: Library.Transformer<unknown, Uint8Array> = {
             transform(chunk, controller) {
@@ -82,7 +82,7 @@ export class DecompressionStream {
             cancel(reason);
             throw reason;
         };
-        const decoder = new BodyDecoder(host.decoderFor(isGzip), () => reader.read().then(take, remember));
+        const decoder = new BodyDecoder(host.decoderFor(coding), () => reader.read().then(take, remember));
         this.#readable = byteStream(() => decoder.next().catch(fail), cancel);
     }
 

@@ -1,5 +1,6 @@
 // Request of the Fetch standard.
 
+import { factsOf } from "../connection_facts";
 import { currentRequest, isCurrent, requireOwner } from "../current";
 import { parseUrl } from "../fetch_url";
 import { addMissing, Headers, type HeadersInit } from "../fields";
@@ -171,6 +172,18 @@ export class Request extends Body {
 
     get signal(): AbortSignal {
         return (this.#signal ??= signals().follow(this.#given));
+    }
+
+    // Only the client's request and its copies have it.
+    get cf(): object | undefined {
+        const owner = ownerOf(this);
+        requireReadable(this);
+        return owner === 0 ? undefined : factsOf(currentRequest(), owner);
+    }
+
+    // Frameworks assign their own.
+    set cf(value: unknown) {
+        Object.defineProperty(this, "cf", { value, writable: true, enumerable: true, configurable: true });
     }
 
     get duplex(): string {

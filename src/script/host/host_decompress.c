@@ -10,7 +10,7 @@
 #include "script/jsc/jsvalue.h"
 #include "script/script_vm.h"
 
-enum { CHUNK_SIZE = 8192 };
+enum { CHUNK_SIZE = 8192, CODING_SIZE = 16 };
 /* For the heap limit: the state with a window of zlib, and the largest window of brotli. */
 enum { STATE_BYTES = 64 * 1024, WINDOW_MAX = 16 * 1024 * 1024 };
 
@@ -58,15 +58,18 @@ static JSValueRef make_decoder(JSContextRef ctx, struct str names)
     return JSObjectMake(ctx, decoder_class(), heap_ledger_add(d, STATE_BYTES));
 }
 
-/* decoderFor(isGzip): a decoder for gzip or deflate */
+/* decoderFor(coding): a decoder for that content coding */
 static JSValueRef decoder_for(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                               const JSValueRef argv[], JSValueRef *exception)
 {
     (void)function;
     (void)this;
     (void)exception;
-    const bool is_gzip = host_flag(ctx, argc, argv, 0);
-    return make_decoder(ctx, is_gzip ? STR("gzip") : STR("deflate"));
+    char space[CODING_SIZE];
+    struct str coding = {0};
+    return jsvalue_into(ctx, host_argument(ctx, argc, argv, 0), space, sizeof(space), &coding)
+               ? make_decoder(ctx, coding)
+               : JSValueMakeUndefined(ctx);
 }
 
 /* decoder(handle, ofStream): a decoder for the upstream body, or for the stream that an earlier

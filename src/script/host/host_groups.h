@@ -34,6 +34,8 @@ extern const struct host_function host_crypto_functions[];
 extern const struct host_function host_subtle_functions[];
 extern const struct host_function host_private_key_functions[];
 extern const struct host_function host_cipher_functions[];
+extern const struct host_function host_cipher_stream_functions[];
+extern const struct host_function host_dynamic_functions[];
 extern const struct host_function host_derive_functions[];
 
 #endif

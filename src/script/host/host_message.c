@@ -64,6 +64,7 @@ static struct str text_of(const struct script_exchange *x, enum host_message_tex
     case HOST_MESSAGE_URL: /* built from several parts, like the next one */
     case HOST_MESSAGE_CERTIFICATE:
     case HOST_MESSAGE_TARGET:
+    case HOST_MESSAGE_CONNECTION:
     case HOST_MESSAGE_URL_PATH:
     default:
         return (struct str){NULL, 0};
@@ -123,6 +124,18 @@ static JSValueRef certificate(JSContextRef ctx, struct str der)
     return v;
 }
 
+static JSValueRef connection(JSContextRef ctx, const struct script_exchange *x)
+{
+    struct buf b;
+    buf_init(&b, TARGET_MAX);
+    const bool fits = buf_add(&b, x->proto) && buf_add(&b, STR("\n")) &&
+                      buf_add(&b, str_of(x->tls_cipher)) && buf_add(&b, STR("\n")) &&
+                      buf_add(&b, x->country);
+    const JSValueRef v = jsvalue_text(ctx, fits ? buf_str(&b) : STR(""));
+    buf_finish(&b);
+    return v;
+}
+
 /* text(handle, what) */
 static JSValueRef text(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                        const JSValueRef argv[], JSValueRef *exception)
@@ -139,6 +152,8 @@ static JSValueRef text(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
         return url(ctx, r->x);
     if (what == HOST_MESSAGE_TARGET)
         return target(ctx, r->x, exception);
+    if (what == HOST_MESSAGE_CONNECTION)
+        return connection(ctx, r->x);
     if (what == HOST_MESSAGE_CERTIFICATE)
         return certificate(ctx, r->x->certificate);
     return jsvalue_text(ctx, text_of(r->x, (enum host_message_text)what));

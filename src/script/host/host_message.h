@@ -24,6 +24,7 @@ enum host_message_text {
     HOST_MESSAGE_CERTIFICATE,
     HOST_MESSAGE_URL_PATH, /* write only: like the raw path, but stripPath applies to it */
     HOST_MESSAGE_TARGET,
+    HOST_MESSAGE_CONNECTION, /* a line each for the protocol, the TLS cipher suite and the country */
 };
 
 enum host_message_number {

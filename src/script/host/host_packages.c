@@ -1,8 +1,20 @@
-/* Package binding: evaluates the npm packages behind node:stream, URLPattern and the like. They are
- * a script of their own, so that a context that needs none does not parse them. */
+/* Package bindings: evaluate the npm packages and the Node.js library. Each is a script of its
+ * own, so that a context that needs none does not parse them. */
 #include "script/host/host_groups.h"
+#include "script/jsc/jsvalue.h"
 
-extern const char js_packages[]; /* NUL-terminated: embedded by cmake/javascript.cmake */
+/* NUL-terminated: embedded by cmake/javascript.cmake */
+extern const char js_packages[];
+extern const char js_node[];
+
+/* All contexts share *source. */
+static JSValueRef evaluate(JSContextRef ctx, const char *text, JSStringRef *source,
+                           JSValueRef *exception)
+{
+    if (*source == NULL)
+        *source = JSStringCreateWithUTF8CString(text);
+    return JSEvaluateScript(ctx, *source, NULL, NULL, 1, exception);
+}
 
 /* packages(): the function of js/packages/main.ts */
 static JSValueRef packages(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
@@ -12,10 +24,39 @@ static JSValueRef packages(JSContextRef ctx, JSObjectRef function, JSObjectRef t
     (void)this;
     (void)argc;
     (void)argv;
-    static JSStringRef source; /* shared by all contexts */
-    if (source == NULL)
-        source = JSStringCreateWithUTF8CString(js_packages);
-    return JSEvaluateScript(ctx, source, NULL, NULL, 1, exception);
+    static JSStringRef source;
+    return evaluate(ctx, js_packages, &source, exception);
 }
 
-const struct host_function host_packages_functions[] = {{"packages", packages}, {NULL, NULL}};
+/* nodeLibrary(): the function of js/node/main.ts */
+static JSValueRef node_library(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
+                               size_t argc, const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    (void)argc;
+    (void)argv;
+    static JSStringRef source;
+    return evaluate(ctx, js_node, &source, exception);
+}
+
+/* architecture(): as process.arch names it */
+static JSValueRef architecture(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
+                               size_t argc, const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    (void)argc;
+    (void)argv;
+    (void)exception;
+#ifdef __aarch64__
+    return jsvalue_text(ctx, STR("arm64"));
+#else
+    return jsvalue_text(ctx, STR("x64"));
+#endif
+}
+
+const struct host_function host_packages_functions[] = {{"packages", packages},
+                                                        {"nodeLibrary", node_library},
+                                                        {"architecture", architecture},
+                                                        {NULL, NULL}};

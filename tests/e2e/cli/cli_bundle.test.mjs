@@ -141,7 +141,7 @@ test('errors name the original file, and nothing is uploaded', async (t) => {
     for (const [text, expected] of [
         ['\nexport const a = (;', /lib\/a\.ts:2:19: /],
         ['\n\nexport { a } from "not-installed";', /lib\/a\.ts:3:19: .*npm install/],
-        ['\nimport fs from "node:fs";\nexport const a = fs;', /lib\/a\.ts:2:\d+: .*node:fs/],
+        ['\nimport fs from "node:files";\nexport const a = fs;', /lib\/a\.ts:2:\d+: .*node:files/],
         ['export { default as a } from "../../outside.json";', /lib\/a\.ts: imports .*outside\.json/],
         ['export { default as a } from "../../outside.json?/../project/a";', /lib\/a\.ts: imports .*outside\.json/],
         ['export { default as a } from "../link.json#/../project/a";', /lib\/a\.ts: imports .*outside\.json/],

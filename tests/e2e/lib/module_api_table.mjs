@@ -156,7 +156,7 @@ export const dgate1 = {
         ['process.env.DGATE_TEST_HIDDEN', undefined],
         ['Object.keys(process.env)', ['DGATE_TEST_SEEN']],
         ['process.host', 'HOSTNAME'],
-        ['typeof setTimeout(() => {}, 1)', 'number'],
+        ['typeof +setTimeout(() => {}, 1)', 'number'],
         ['[typeof setInterval, typeof setImmediate, typeof clearTimeout, typeof clearInterval, typeof clearImmediate]', Array(5).fill('function')],
         ['await new Promise((done) => setTimeout((a, b) => done(a + b), 1, 2, 3))', 5],
         ['[typeof require, typeof module, typeof exports]', ['function', 'object', 'object']],

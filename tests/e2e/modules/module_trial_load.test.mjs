@@ -20,7 +20,7 @@ const REJECTED = {
     exception: [THROWS, /line 3, column \d+: top-level code throws: TypeError/],
     'not an Error': [`${HANDLER} throw "text";`, /top-level code throws: text/],
     'after await': [`${HANDLER}\nawait null;\nthrow new Error("late");`, /line 3, column \d+: .*Error: late/],
-    'generated code': [`${HANDLER}\nFunction("return 1");`, /line 2, .*not available in modules/],
+    'generated code': [`${HANDLER}\n(async () => {}).constructor("return 1");`, /line 2, .*not available in modules/],
     'a timer without await': [`${HANDLER}\nsetInterval(() => {}, 10);`, /line 2, .*not available while a module is loading/],
     'a variable that no module sees': [`${HANDLER}\nnew URL(process.env.OTHER!);`, /line 2, /],
     'an endless loop': [`${HANDLER} for (;;);`, /limit startup/],

@@ -1,5 +1,7 @@
-// The APIs that the programs call: OpenAI, Anthropic, a JWKS, Sentry, PostgREST, S3 and a web page.
+// The APIs that the programs call: OpenAI, Anthropic, a JWKS, Sentry, PostgREST, S3, Slack, Stripe, Neon, Upstash,
+// an OAuth server and some documents.
 import { createPublicKey } from 'node:crypto';
+import { gzipSync } from 'node:zlib';
 
 const json = (response, value, status = 200) => response.writeHead(status, { 'Content-Type': 'application/json' }).end(JSON.stringify(value));
 
@@ -47,7 +49,7 @@ export function mockHandler(publicKey) {
             case '/v1/files':
                 return json(response, { uploaded: /filename="a.txt"[^]*\r\n\r\nsome text\r\n/.test(body) });
             case '/jwks':
-                return json(response, { keys: [createPublicKey(publicKey).export({ format: 'jwk' })] });
+                return json(response, { keys: [{ ...createPublicKey(publicKey).export({ format: 'jwk' }), kid: 'k' }] });
             case '/api/1/envelope/': {
                 const event = body.split('\n').filter(Boolean).map((line) => JSON.parse(line)).find((item) => item.exception);
                 if (event) lastEvent = { tags: event.tags, type: event.exception.values[0].type, value: event.exception.values[0].value };
@@ -63,6 +65,29 @@ export function mockHandler(publicKey) {
                 return response.end(request.method === 'GET' ? object : '');
             case '/page':
                 return response.end(`<html><body>${'<div class="a"><p>some text in a paragraph</p><a href="/o">link</a></div>'.repeat(500)}`);
+            case '/ok':
+            case '/v1/customers/c':
+                return json(response, { ok: true });
+            case '/echo':
+                return json(response, { method: request.method, type: request.headers['content-type'], body });
+            case '/moved':
+                return response.writeHead(307, { Location: '/echo' }).end();
+            case '/gzip':
+                return response.writeHead(200, { 'Content-Encoding': 'gzip' }).end(gzipSync('zipped'));
+            case '/soap':
+                return response.end(`<s:Envelope xmlns:s="u"><s:Body>${'<item id="1"><name>a product</name><price cur="EUR">12.50</price></item>'.repeat(100)}</s:Body></s:Envelope>`);
+            case '/items':
+                return json(response, { items: Array.from({ length: 100 }, (_, id) => ({ id, price: id % 7, n: 2 })) });
+            case '/neon':
+                return json(response, { fields: [{ name: 'n', dataTypeID: 23 }], rows: [['1']] });
+            case '/upstash/pipeline':
+                return json(response, JSON.parse(body).map(() => ({ result: 1 })));
+            case '/slack/chat.postMessage':
+                return json(response, { ok: true, body });
+            case '/.well-known/openid-configuration':
+                return json(response, { issuer: `http://${request.headers.host}`, token_endpoint: `http://${request.headers.host}/token` });
+            case '/token':
+                return json(response, { access_token: 'granted', token_type: 'bearer' });
             default:
                 return json(response, { error: { message: 'not found' } }, 404);
         }

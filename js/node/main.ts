@@ -1,0 +1,24 @@
+// The Node.js library: the node: modules that are built on others. Each runs on first use. The build wraps
+// this bundle in a function, which js/runtime/node/library.ts calls.
+//
+// Use then() here, never "await": nothing instruments it, and node-inspect-extracted does not survive lowering.
+
+declare function require(name: string): { default: unknown };
+
+export const assert = (): unknown => require("assert/");
+export const ciphers = (): unknown => require("./ciphers");
+export const comparisons = (): unknown => require("assert/build/internal/util/comparisons");
+export const console = (): unknown => require("./console");
+export const diagnosticsChannel = (): unknown => require("./diagnostics_channel").default;
+export const http = (): unknown => require("./http/index");
+export const inspect = (): unknown => require("./inspect").default;
+export const os = (): unknown => require("./os").default;
+export const path = (): unknown => require("./path").default;
+export const perfHooks = (): unknown => require("./perf_hooks").default;
+export const querystring = (): unknown => require("unenv/node/querystring").default;
+export const streamConsumers = (): unknown => require("./stream_consumers").default;
+export const timers = (): unknown => require("./timers");
+export const tty = (): unknown => require("./tty").default;
+export const unsupported = (): unknown => require("./unsupported");
+export const url = (): unknown => require("unenv/node/url").default;
+export const zlib = (): unknown => require("./zlib").default;

@@ -1,0 +1,33 @@
+/* Function constructor binding (decision 0160). */
+#include "script/host/host_groups.h"
+#include "script/jsc/jsc_private.h"
+#include "script/script_program.h"
+#include "script/vm_entry.h"
+
+/* makeFunction(parameters, body): undefined unless top-level code runs. Compiling runs no
+ * JavaScript, so no module sees eval() enabled. */
+static JSValueRef make_function(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
+                                size_t argc, const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    const struct vm_entry *e = vm_entry_vm()->entry;
+    if (e->program == NULL || e->program->startup_ms == 0 || argc != 2 ||
+        !JSValueIsString(ctx, argv[0]) || !JSValueIsString(ctx, argv[1]))
+        return JSValueMakeUndefined(ctx);
+    JSStringRef parameters = JSValueToStringCopy(ctx, argv[0], exception);
+    JSStringRef body = parameters != NULL ? JSValueToStringCopy(ctx, argv[1], exception) : NULL;
+    JSObjectRef made = NULL;
+    if (body != NULL) {
+        JSGlobalContextSetEvalEnabled(e->realm->ctx, true, NULL);
+        made = JSObjectMakeFunction(ctx, NULL, 1, &parameters, body, NULL, 1, exception);
+        realm_disable_eval(e->realm);
+        JSStringRelease(body);
+    }
+    if (parameters != NULL)
+        JSStringRelease(parameters);
+    return made != NULL ? made : JSValueMakeUndefined(ctx);
+}
+
+const struct host_function host_dynamic_functions[] = {{"makeFunction", make_function},
+                                                       {NULL, NULL}};

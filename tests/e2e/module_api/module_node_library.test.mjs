@@ -1,0 +1,193 @@
+// The Node.js library (js/node), process, timers and console. Each case runs in DGate and in Node.js, which must agree,
+// unless it states its result.
+import assert from 'node:assert/strict';
+import { generateKeyPairSync, publicEncrypt } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import test, { after, before } from 'node:test';
+import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync } from 'node:zlib';
+import { freePort, Gateway } from '../lib/gateway.mjs';
+
+const upstream = createServer(async (request, response) => {
+    if (request.url === '/never') return;
+    if (request.url === '/cut') return response.write('part', () => setTimeout(() => response.destroy(), 50));
+    if (request.url === '/moved') return response.writeHead(302, 'Elsewhere', { Location: '/', 'Set-Cookie': ['a=1', 'b=2'] }).end();
+    const { method, url, headers } = request;
+    const body = Buffer.concat(await request.toArray().catch(() => [])).toString();
+    response.end(JSON.stringify([method, url, body, headers.authorization, headers['x-list'], headers['content-length']]));
+});
+await once(upstream.listen(0, '127.0.0.1'), 'listening');
+
+const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 });
+const GIVEN = {
+    url: `http://127.0.0.1:${upstream.address().port}`,
+    closed: `http://127.0.0.1:${await freePort()}`,
+    rsa: rsa.privateKey.export({ type: 'pkcs8', format: 'pem' }),
+    sealed: publicEncrypt({ key: rsa.publicKey, oaepHash: 'sha256' }, Buffer.from('secret')).toString('base64'),
+    packed: [gzipSync, deflateSync, deflateRawSync, brotliCompressSync].map((pack) => pack('text').toString('base64')),
+    bomb: gzipSync(Buffer.alloc(4000000)).toString('base64'),
+};
+
+const IMPORTS = `import assert from "node:assert";
+import crypto from "node:crypto";
+import channels from "node:diagnostics_channel";
+import events, { EventEmitter, once } from "node:events";
+import http from "node:http";
+import https from "node:https";
+import os from "node:os";
+import path from "node:path";
+import querystring from "node:querystring";
+import { Readable } from "node:stream";
+import { buffer, json, text } from "node:stream/consumers";
+import timers from "node:timers/promises";
+import url from "node:url";
+import util from "node:util";
+import * as zlib from "node:zlib";
+const given = ${JSON.stringify(GIVEN)};
+const codeOf = (f) => { try { f(); return "no error"; } catch (error) { return error.code ?? error.name; } };
+const messageOf = (f) => { try { f(); } catch (error) { return error.message; } };
+const failureOf = (promise) => promise.then(() => "no error", (error) => error.code ?? error.name);
+const responseOf = async (request) => (await once(request, "response"))[0];`;
+
+const CASES = {
+    assert: `return [() => assert(0), () => assert.strict.equal(1, "1"), () => assert.deepStrictEqual(new Map([[1, 2]]), new Map([[1, 3]])),
+        () => assert.deepStrictEqual({ a: 1, b: 2 }, { b: 2, a: 1 }), () => assert.throws(() => null.a, TypeError)].map(codeOf);`,
+    'path, querystring and os': `return [path.join("a", "../b\\\\c", "d.txt"), path.resolve("/a", "b"), path.parse("/a/b.c"), path.posix.relative("/a/b", "/a/c"),
+        querystring.parse("a=1&a=%C3%A9+b&c&__proto__=d&e=%"), querystring.stringify({ a: [1, "é b"], c: null }), os.EOL, os.platform(), os.arch(), process.arch];`,
+    'the legacy URL functions': `return [url.parse("http://u:p@A.example:81/a b?c=1&c=2#d", true), url.parse("/a?b").query, url.resolve("http://a/b/c", "../d"),
+        url.format({ protocol: "https", host: "a", query: { b: "c d" } }), url.fileURLToPath("file:///a%20b"), url.pathToFileURL("/a b").href];`,
+    inspect: `const cycle = { n: 1n, set: new Set(["a"]), bytes: Buffer.from("a"), deep: { a: { b: { c: 1 } } }, own: { [util.inspect.custom]: () => "mine" } };
+        cycle.self = cycle;
+        return [util.inspect(cycle), util.inspect(new Map([[1, new Uint8Array(1)]])), util.inspect(new (class A { b = new Date(0); })()),
+            util.isDeepStrictEqual([1], ["1"]), util.stripVTControlCharacters("\\x1b[1ma")];`,
+    events: `const emitter = new EventEmitter(), seen = [], controller = new AbortController();
+        const aborted = failureOf(once(emitter, "a", { signal: controller.signal })), failed = failureOf(once(emitter, "b"));
+        controller.abort();
+        emitter.on(events.errorMonitor, (error) => seen.push(error.name)).emit("error", new RangeError());
+        return [await aborted, await failed, seen, emitter.listenerCount("a"), emitter.listenerCount("error"),
+            await failureOf(once(emitter, "a", { signal: controller.signal })), (await once(AbortSignal.timeout(1), "abort").then(([e]) => [e, timers.setTimeout(1)]))[0].type];`,
+    'timer objects': `const seen = [], wait = () => timers.setTimeout(20);
+        const again = setTimeout(() => seen.push("again"), 1), closed = setTimeout(() => seen.push("closed"), 1);
+        clearTimeout(closed); closed.refresh();
+        clearTimeout(+setTimeout(() => seen.push("number"), 1));
+        await wait(); again.refresh(); await wait();
+        return [seen, again.hasRef(), again.unref().hasRef()];`,
+    'timers/promises': `let ticks = 0;
+        for await (const step of timers.setInterval(1, 2)) if ((ticks += step) > 4) break;
+        return [ticks, await timers.setImmediate("a"), await util.promisify(setTimeout)(1, "b"), await failureOf(timers.setTimeout(60000, 0, { signal: AbortSignal.timeout(1) }))];`,
+    diagnostics_channel: `const tracing = channels.tracingChannel("work"), seen = [];
+        const note = (message, name) => seen.push([name, message.result, message.error?.name]);
+        tracing.subscribe({ start: note, end: note, asyncStart: note, asyncEnd: note, error: note });
+        tracing.traceSync(() => 1, {});
+        await failureOf(tracing.tracePromise(async () => null.a, {}));
+        await new Promise((done) => tracing.traceCallback((callback) => setTimeout(callback, 1, null, 3), 0, {}, null, done));
+        return [seen, channels.hasSubscribers("tracing:work:end"), channels.unsubscribe("tracing:work:end", note), channels.hasSubscribers("other")];`,
+    'zlib functions': `const [gzip, deflate, raw, br] = given.packed.map((data) => Buffer.from(data, "base64")), large = crypto.randomBytes(200000);
+        return [[zlib.gunzipSync(gzip), zlib.inflateSync(deflate), zlib.inflateRawSync(raw), zlib.brotliDecompressSync(br), zlib.unzipSync(gzip), zlib.unzipSync(deflate),
+            await util.promisify(zlib.inflate)(await util.promisify(zlib.deflate)("", { level: 9 })), zlib.gunzipSync(gzip.subarray(0, -4), { finishFlush: zlib.constants.Z_SYNC_FLUSH })].map(String),
+            zlib.brotliDecompressSync(zlib.brotliCompressSync(large)).equals(large), zlib.gunzipSync(zlib.gzipSync(large)).equals(large),
+            [() => zlib.inflateSync(raw), () => zlib.inflateRawSync(deflate), () => zlib.gunzipSync(deflate), () => zlib.gunzipSync(gzip.subarray(0, -4)), () => zlib.gunzipSync(""),
+                () => zlib.gunzipSync(Buffer.from(given.bomb, "base64"), { maxOutputLength: 100000 })].map(codeOf)];`,
+    'zlib streams': `const bomb = zlib.createGunzip().end(Buffer.from(given.bomb, "base64")), open = zlib.createDeflate();
+        await once(bomb, "readable");
+        const isPaused = bomb.readableLength < 200000;
+        open.write("early");
+        await new Promise((done) => open.flush(done));
+        return [isPaused, (await buffer(bomb)).length, String(zlib.inflateSync(open.read(), { finishFlush: 2 })),
+            await text(Readable.from(["a", "b"]).pipe(zlib.createBrotliCompress()).pipe(new zlib.BrotliDecompress())), await failureOf(text(zlib.createGunzip().end("not gzip")))];`,
+    'zstd, crc32 and unsupported options of zlib': [`return [String(zlib.zstdDecompressSync(zlib.zstdCompressSync("a"))), zlib.crc32("b", zlib.crc32("a")),
+        messageOf(() => zlib.deflateSync("a", { dictionary: Buffer.from("a") }))];`, ['a', 0x9e83486d, 'the node:zlib option dictionary is not supported in DGate modules']],
+    ciphers: `const key = Buffer.alloc(32, 1);
+        return [["aes-256-cbc", 16], ["aes256", 16], ["aes-256-ctr", 16], ["aes-256-cfb", 16], ["aes-256-ofb", 16], ["aes-256-ecb", 0]].map(([name, length]) => {
+            const [seal, open] = [crypto.createCipheriv, crypto.createDecipheriv].map((make) => make(name, key, length ? Buffer.alloc(length, 2) : null));
+            const sealed = seal.update("é".repeat(9), "utf8", "base64") + seal.update("a", "utf8", "base64") + seal.final("base64"), bytes = Buffer.from(sealed, "base64");
+            return [sealed, open.update(bytes.subarray(0, 1), undefined, "utf8") + open.update(bytes.subarray(1), undefined, "utf8") + open.final("utf8")];
+        }).concat([[() => crypto.createCipheriv("aes-128-ecb", key, null), () => crypto.createCipheriv("aes-256-cbc", key, key), () => crypto.createCipheriv("none", key, key),
+            () => { const c = crypto.createCipheriv("aes-256-ecb", key, null).setAutoPadding(false); c.update("a"); c.final(); },
+            () => { const c = crypto.createDecipheriv("aes-256-ecb", key, null); c.update(key); c.final(); }].map(codeOf)],
+            (await buffer(Readable.from(["a", "b"]).pipe(crypto.createCipheriv("aes-256-ecb", key, null)))).toString("hex"));`,
+    'authenticated ciphers': `const key = Buffer.alloc(32, 1);
+        return [["aes-256-gcm", 12, 16], ["aes-256-gcm", 16, 12], ["chacha20-poly1305", 12, 16]].map(([name, length, authTagLength]) => {
+            const iv = Buffer.alloc(length, 2), seal = crypto.createCipheriv(name, key, iv, { authTagLength }).setAAD(Buffer.from("head"));
+            const sealed = Buffer.concat([seal.update("text"), seal.final()]), tag = seal.getAuthTag();
+            const open = (head, sent) => {
+                const c = crypto.createDecipheriv(name, key, iv, { authTagLength }).setAAD(Buffer.from(head)).setAuthTag(sent);
+                return c.update(sealed, undefined, "utf8") + c.final("utf8");
+            };
+            return [sealed.toString("hex"), tag.toString("hex"), open("head", tag), messageOf(() => open("other", tag)), codeOf(() => open("head", tag.subarray(0, 4)))];
+        }).concat(messageOf(() => crypto.createDecipheriv("aes-256-gcm", key, key).final()));`,
+    'RSA-OAEP': `const sealed = Buffer.from(given.sealed, "base64");
+        return [crypto.privateDecrypt({ key: given.rsa, oaepHash: "sha256" }, sealed), crypto.privateDecrypt(given.rsa, crypto.publicEncrypt(given.rsa, Buffer.from("a")))].map(String);`,
+    'async iterables as bodies': `const bytes = Buffer.from("b");
+        async function* chunks() { yield Buffer.from("a"); yield bytes; }
+        const sent = await fetch(given.url, { method: "POST", body: { [Symbol.asyncIterator]: chunks }, duplex: "half" });
+        return [await new Response(chunks()).text(), (await sent.json())[2], bytes.length];`,
+    'http requests': `const piped = http.request(given.url, { method: "put" }), sized = http.request(given.url, { method: "POST", headers: { "Content-Length": 2 } });
+        const requests = [http.get(given.url, { path: "/a/../b?c", auth: "u:p", headers: { "X-List": ["1", "2"] } }), http.request(new URL(given.url), { method: "POST" }).end("whole"), piped, sized];
+        const results = Promise.all(requests.map(async (request) => json(await responseOf(request))));
+        for (const chunk of ["a", "b"]) { piped.write(chunk); sized.write(chunk); await timers.setTimeout(5); }
+        piped.end(); sized.end();
+        const moved = await responseOf(http.get(given.url + "/moved"));
+        return [await results, moved.statusCode, moved.statusMessage, moved.headers["set-cookie"], await text(moved), moved.complete, http.STATUS_CODES[404]];`,
+    'http failures': `const slow = http.get(given.url + "/never", { timeout: 5 }).on("timeout", () => slow.destroy());
+        return [await failureOf(responseOf(slow)), await failureOf(responseOf(http.get(given.closed))), await failureOf(text(await responseOf(http.get(given.url + "/cut")))),
+            await failureOf(responseOf(http.get(given.url + "/never", { signal: AbortSignal.timeout(5) }))),
+            [() => https.get(given.url), () => http.get(given.url, { path: "/a b" }), () => http.get(given.url, { headers: { a: "b\\r\\nc: d" } })].map(codeOf)];`,
+    'http options that need the connection fail by name': [`class Tunnel extends http.Agent { createConnection() {} }
+        return [{ agent: new Tunnel() }, { agent: new https.Agent({ ca: "a" }) }, { lookup() {} }].map((options) => messageOf(() => http.get(given.url, options)))
+            .concat(messageOf(http.createServer), messageOf(os.cpus), messageOf(process.exit)).map((message) => message.replace(" is not supported in DGate modules", ""));`,
+    ['a node:http agent that makes its own connections', 'the node:http option ca', 'the node:http option lookup', 'node:http.createServer', 'node:os.cpus', 'process.exit']],
+    process: [`const [seconds, nanoseconds] = process.hrtime(process.hrtime());
+        return [seconds < 60 && nanoseconds >= 0, typeof process.hrtime.bigint(), process.cwd(), process.getBuiltinModule("node:path") === path, typeof process.getBuiltinModule("node:fs")];`,
+    [true, 'bigint', '/', true, 'undefined']],
+};
+
+const programOf = (bodies) => `${IMPORTS}\nexport const cases = [${bodies.map((body) => `async () => {${body}\n}`).join(',\n')}];`;
+
+let gateway;
+async function deploy(name, source) {
+    await gateway.module(name, source, { moduleType: 'javascript' });
+    await gateway.put('route', { name, paths: [`/${name}`], methods: ['*'], modules: [name] });
+}
+
+before(async () => {
+    gateway = await new Gateway({ workers: 1 }).start();
+    await deploy('cases', `${programOf(Object.values(CASES).map((given) => [given].flat()[0]))}
+        export default { fetch: async (request) => Response.json(await cases[request.url.split("?")[1]]()) };`);
+});
+after(async () => {
+    upstream.close().closeAllConnections();
+    await gateway?.remove();
+});
+
+Object.entries(CASES).forEach(([name, given], index) => test(name, async () => {
+    const inNode = async () => JSON.parse(JSON.stringify(await (await import(`data:text/javascript,${encodeURIComponent(programOf([given]))}`)).cases[0]()));
+    const response = await gateway.proxy(`/cases?${index}`);
+    assert.equal(response.status, 200, gateway.log.slice(-1000));
+    assert.deepEqual(response.json, Array.isArray(given) ? given[1] : await inNode());
+}));
+
+test('the other methods of console, and process.stdout, write log lines', async () => {
+    await deploy('logs', `export function requestHandler() {
+        const { count } = console;
+        count("calls"); count("calls");
+        console.time("%d"); console.timeEnd("%d"); console.timeEnd("%d");
+        console.dir(new Set([1]));
+        process.stdout.write("written\\n");
+        return new Response("");
+    }`);
+    assert.equal((await gateway.proxy('/logs')).status, 200);
+    await gateway.logged(/calls: 2[^]*%d: [\d.]+ms[^]*no timer .{1,2}%d[^]*Set\(1\) \{ 1 \}[^]*written/);
+});
+
+test('only a bundle may import an unsupported module, whose members fail by name', async () => {
+    const source = `import fs, { promises } from "node:fs"; import * as threads from "node:worker_threads"; import { createRequire } from "node:module";
+        class Mine extends threads.Worker {}
+        const messageOf = (f) => { try { f(); } catch (error) { return error.message.split(" ")[0]; } };
+        export const requestHandler = async () => Response.json([threads.isMainThread, fs.existsSync("a"), createRequire("/")("path").sep,
+            ...[fs.readFileSync, promises.open, () => new Mine(), () => fs.constants.O_RDWR | 1, (await import("node:vm")).runInNewContext].map(messageOf)]);`;
+    assert.match((await gateway.admin('PUT', '/api/v1/module', { name: 'stubs', payloadRaw: source })).text, /unknown built-in module \\"node:fs/);
+    await deploy('stubs', `/* DGate bundle */\n${source}`);
+    assert.deepEqual((await gateway.proxy('/stubs')).json,
+        [true, false, '/', 'node:fs.readFileSync', 'node:fs.promises.open', 'node:worker_threads.Worker', 'node:fs.constants.O_RDWR', 'node:vm.runInNewContext']);
+});
