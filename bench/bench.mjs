@@ -34,6 +34,7 @@ import * as oauth from './scenarios/oauth.mjs';
 import * as overload from './scenarios/overload.mjs';
 import * as policies from './scenarios/policies.mjs';
 import * as production from './scenarios/production.mjs';
+import * as moduleWebSocket from './scenarios/module_websocket.mjs';
 import * as programs from './scenarios/programs.mjs';
 import * as proxy from './scenarios/proxy.mjs';
 import * as scale from './scenarios/scale.mjs';
@@ -44,7 +45,7 @@ import * as telemetry from './scenarios/telemetry.mjs';
 import * as tls from './scenarios/tls.mjs';
 import * as validation from './scenarios/validation.mjs';
 
-const groups = [production, proxy, policies, oauth, files, size, scale, manyWorkers, telemetry, tcp, tls, distant, overload, changes, listeners, discovery, balancing, kubernetes, kubernetesHosts, modules, programs, llm, dev, kong, namespaces, heap, bounds, validation, matching, memory, crossings, cluster, browser];
+const groups = [production, proxy, policies, oauth, files, size, scale, manyWorkers, telemetry, tcp, tls, distant, overload, changes, listeners, discovery, balancing, kubernetes, kubernetesHosts, modules, programs, moduleWebSocket, llm, dev, kong, namespaces, heap, bounds, validation, matching, memory, crossings, cluster, browser];
 const known = groups.flatMap((group) => group.names);
 const selected = (process.env.SCENARIO ?? '').split(',').filter((name) => name !== '');
 const unknown = selected.filter((name) => !known.includes(name));

@@ -1,7 +1,7 @@
 /* WebSocket benchmark: an echo upstream and a load generator.
  *
  *   websocket echo PORT
- *   websocket load PORT PATH CONNECTIONS SECONDS
+ *   websocket load PORT PATH CONNECTIONS SECONDS [text]
  *     Sends sequential messages on each connection. Prints a line of JSON, times in milliseconds.
  *
  * The echo returns frames unchanged, still masked. Neither proxies nor the load generator inspect
@@ -19,7 +19,14 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { EVENTS = 128, BUFFER = 65536, SAMPLES_MAX = 1 << 22, PAYLOAD = 100, FRAME = 6 + PAYLOAD };
+enum {
+    EVENTS = 128,
+    BUFFER = 65536,
+    SAMPLES_MAX = 1 << 22,
+    PAYLOAD = 100,
+    MASK = 4,
+    FRAME = 2 + MASK + PAYLOAD
+};
 
 /* The key and accept values are the example of RFC 6455, section 1.3. */
 static const char handshake[] = "GET %s HTTP/1.1\r\nHost: bench.test\r\nConnection: Upgrade\r\n"
@@ -141,7 +148,7 @@ static void receive(struct connection *c)
         return;
     }
     c->got += (size_t)n;
-    if (c->got < FRAME)
+    if (c->got < FRAME - MASK) /* a real server does not mask */
         return;
     if (sample_count < SAMPLES_MAX)
         samples[sample_count++] = now() - c->started;
@@ -166,6 +173,8 @@ static int run_load(char **argv)
         die("memory");
     memcpy(frame, "\x82\xe4\0\0\0\0", 6); /* binary, masked with zeros, 100 bytes */
     memset(frame + 6, 'x', PAYLOAD);
+    if (argv[6] != NULL)
+        frame[0] = '\x81';
     for (size_t i = 0; i < count; i++) {
         struct connection *c = &connections[i];
         c->fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -195,9 +204,9 @@ int main(int argc, char **argv)
 {
     if (argc == 3 && strcmp(argv[1], "echo") == 0)
         run_echo(argv[2]);
-    if (argc == 6 && strcmp(argv[1], "load") == 0)
+    if ((argc == 6 || argc == 7) && strcmp(argv[1], "load") == 0)
         return run_load(argv);
     (void)fprintf(stderr, "usage: websocket echo PORT\n"
-                          "       websocket load PORT PATH CONNECTIONS SECONDS\n");
+                          "       websocket load PORT PATH CONNECTIONS SECONDS [text]\n");
     return 2;
 }

@@ -108,9 +108,9 @@ export function connectHosts(port, path, first, count) {
 }
 
 // Messages over kept WebSockets.
-export function websocket(url, { connections = 64 }, seconds) {
+export function websocket(url, { connections = 64, isText = false }, seconds) {
     const { port, pathname } = new URL(url);
-    return json('websocket', 'load', port, pathname, connections, seconds);
+    return json('websocket', 'load', port, pathname, connections, seconds, ...(isText ? ['text'] : []));
 }
 
 // One run of a side: {url, pids()} under load. A run with errors or other answers than 2xx is void, and repeated.

@@ -158,7 +158,7 @@ export async function startBun(dir, source, path) {
     mkdirSync(dir, { recursive: true });
     const port = await freePort();
     writeFileSync(join(dir, 'app.mjs'), source);
-    writeFileSync(join(dir, 'main.mjs'), `import app from './app.mjs';\nBun.serve({ hostname: '127.0.0.1', port: ${port}, development: false, fetch: app.fetch });\n`);
+    writeFileSync(join(dir, 'main.mjs'), `import app from './app.mjs';\nBun.serve({ hostname: '127.0.0.1', port: ${port}, development: false, fetch: app.fetch, websocket: app.websocket });\n`);
     return start('bun', 'env', ['DO_NOT_TRACK=1', 'NODE_ENV=production', bunProgram(), 'main.mjs'], { port, path, dir });
 }
 

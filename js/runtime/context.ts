@@ -22,6 +22,7 @@ import { pump } from "./web/pump";
 import { ReceivedBody } from "./web/received_body";
 import type { Request as WebRequest } from "./web/request";
 import { headerLines, JSON_LINES, TEXT_LINES, type Response as WebResponse } from "./web/response";
+import { webSockets } from "./websocket_hook";
 
 function setFields(fields: Fields, response: WebResponse): void {
     const lines = headerLines(response);
@@ -44,6 +45,14 @@ function replaceFields(fields: Fields, response: WebResponse): void {
         if (name === "set-cookie") fields.add(name, value);
         else if (old.get(name) !== value || isAbout) fields.set(name, value);
     });
+}
+
+// Connects the client to the WebSocket of a Response whose status is below 200.
+function upgrade(handle: number, response: WebResponse): void {
+    requireOwner(ownerOf(response), "the Response");
+    const socket = response.webSocket;
+    if (socket === null) throw new TypeError("the returned Response is a network error");
+    webSockets().respond(handle, socket);
 }
 
 const NO_OPTIONS = Object.freeze({});
@@ -146,7 +155,7 @@ export class Context {
     static respond(ctx: Context, response: WebResponse): void {
         const handle = ctx.#handle;
         if (Context.hasResponded(ctx)) throw new GatewayError("a response was already sent");
-        if (response.status < 200) throw new TypeError("the returned Response is a network error");
+        if (response.status < 200) upgrade(handle, response);
         requireOwner(ownerOf(response), "the Response");
         const content = takeContent(response);
         const isText = typeof content === "string";
@@ -182,7 +191,11 @@ export class Context {
     static replaceUpstream(ctx: Context, response: WebResponse, isOfProgram = false): void {
         const upstream = ctx.upstream();
         if (upstream === null) return;
-        if (response.status < 200) throw new TypeError("the returned Response is a network error");
+        if (response.status < 200) {
+            upgrade(ctx.#handle, response);
+            replaceFields(upstream.headers, response);
+            return host.setStatus(ctx.#handle, Side.Upstream, response.status);
+        }
         requireOwner(ownerOf(response), "the Response");
         const isBare = response.status === upstream.statusCode && Context.bareUpstream(ctx) !== undefined;
         const isNone = isBare && !hasBody(response) && (isOfProgram || response.status === 204 || response.status === 304);

@@ -8,6 +8,7 @@ export interface FakeAnswer {
     status: number;
     headers: [name: string, value: string][];
     body: ArrayBuffer;
+    webSocket?: object; // of a 101
 }
 
 // undefined: the network is asked. A rejection is one of fetch().

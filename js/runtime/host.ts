@@ -271,7 +271,15 @@ export interface Host {
         redirect: Redirect,
         body: Bytes | number | undefined, // a number: the length of a body that fetchWrite() sends; -1: unknown
         isRoute: boolean, // for ctx.fetchRoute(), after routeOrigin()
+        webSocketId: number, // makes it a handshake, and names the connection after a 101; 0: none
     ): void;
+    // The ticket id is settled with each message, and rejected at the end. A connection begins paused.
+    webSocketConnect(handle: number, id: number, isUpstream: boolean): void;
+    webSocketSend(handle: number, id: number, data: Bytes): void;
+    webSocketClose(handle: number, id: number, code: number, reason: string): void;
+    webSocketPause(handle: number, id: number, isPaused: boolean): void;
+    webSocketQueued(handle: number, id: number): number;
+    webSocketRelease(handle: number, id: number): void;
     // Sends at most 64 KiB, or the end for undefined. false: wait for writeTicket. undefined: the fetch has ended.
     fetchWrite(handle: number, ticket: number, chunk: Uint8Array | undefined, writeTicket: number): boolean | undefined;
     // No effect once its response has come: then the stream of its body is cancelled.

@@ -4,12 +4,14 @@ import { currentRequest } from "./current";
 import { receivedHeaders, type Headers } from "./fields";
 import { fetchUrl } from "./fetch_url";
 import { host, Num, Side, Text } from "./host";
+import { once } from "./once";
 import { summaryHasBody, summaryMethod } from "./outbox";
 import { ClientSignal } from "./request_end";
 import { ReceivedBody } from "./web/received_body";
 import { receivedRequest, type Request } from "./web/request";
-import { receivedResponse, type Response } from "./web/response";
+import { receivedResponse, setWebSocket, type Response } from "./web/response";
 import type { Stream } from "./web/streams";
+import { webSockets } from "./websocket_hook";
 
 function headersOf(handle: number, side: Side): Headers {
     return receivedHeaders(host.fieldText(handle, side));
@@ -33,7 +35,7 @@ export function requestOf(handle: number): Request {
 
 export function responseOf(handle: number, url: string, content: ReceivedBody | Stream | null): Response {
     const status = host.number(handle, Num.UpstreamStatus);
-    return receivedResponse(
+    const response = receivedResponse(
         status,
         host.text(handle, Text.UpstreamReason),
         url,
@@ -41,4 +43,6 @@ export function responseOf(handle: number, url: string, content: ReceivedBody | 
         content,
         handle,
     );
+    if (status === 101) setWebSocket(response, once(() => webSockets().ofService(handle, url, response.headers.get("sec-websocket-protocol") ?? "")));
+    return response;
 }

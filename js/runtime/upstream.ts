@@ -18,6 +18,7 @@ import { pump, type Source } from "./web/pump";
 import { readAll, roomFor } from "./web/read_all";
 import { ReceivedBody } from "./web/received_body";
 import { isDisturbed, isStream, type Stream } from "./web/streams";
+import { webSockets } from "./websocket_hook";
 
 // Rejects instead of throwing.
 function promised<T>(make: () => T | Promise<T>): Promise<T> {
@@ -46,6 +47,7 @@ export class Upstream {
     #missed = false; // somebody waits for a body that there cannot be
     #onMissed: (() => void) | undefined;
     #onEvent: OnEvent | undefined;
+    #relay: object | undefined; // of watchMessages()
 
     constructor(handle: number) {
         this.#handle = handle;
@@ -127,6 +129,7 @@ export class Upstream {
         if (u.#out !== undefined || host.number(u.#handle, Num.UpstreamBare) === 0) return u;
         const next = new Upstream(u.#handle); // a late read by the last function must not end the next
         next.#onEvent = u.#onEvent;
+        next.#relay = u.#relay;
         return next;
     }
 
@@ -230,6 +233,12 @@ export class Upstream {
 
     watchEvents(options: unknown): void {
         this.#onEvent = watchEvents(this.#handle, options);
+    }
+
+    watchMessages(options: unknown): boolean {
+        if (this.statusCode !== 101) return false;
+        this.#relay = webSockets().watch(this.#handle, options, this.#relay);
+        return true;
     }
 
     static onEventOf(u: Upstream): OnEvent | undefined {

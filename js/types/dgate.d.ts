@@ -257,6 +257,19 @@ interface DGateWatchOptions {
     onEvent(data: any): void | "drop" | Promise<void | "drop">;
 }
 
+/** One side of a proxied WebSocket. What is sent to it passes no callback. */
+interface DGateMessagePeer {
+    send(data: DGateBytes): void;
+    /** The other side is then closed with the same code. */
+    close(code?: number, reason?: string): void;
+}
+
+/** Returns a replacement, null to drop the message, or nothing to pass it on. An exception closes both sides. */
+type DGateMessageCallback = (
+    data: string | ArrayBuffer,
+    peers: { readonly client: DGateMessagePeer; readonly upstream: DGateMessagePeer },
+) => DGateBytes | null | void | Promise<DGateBytes | null | void>;
+
 /** An element of a module's constant errorFormats, which shapes the gateway's errors on its route. */
 interface DGateErrorFormat {
     /** Limits the format to paths that end with this. The first matching format applies. */
@@ -316,6 +329,8 @@ interface DGateUpstream {
      * event, which cannot be dropped.
      */
     watchEvents(options: DGateWatchOptions): void;
+    /** Calls back for each message of a proxied WebSocket. Returns false, and does nothing, unless the status is 101. */
+    watchMessages(callbacks: { fromClient?: DGateMessageCallback; fromUpstream?: DGateMessageCallback }): boolean;
     /** Turns the response into a 307 redirect. */
     redirect(url: string): this;
     /** Turns the response into a 301 redirect. */
@@ -898,10 +913,12 @@ interface DGateFetchOptions extends Omit<DGateRequestInit, "body"> {
 }
 
 interface DGateResponseInit {
-    /** From 200 to 599. The default is 200. */
+    /** From 200 to 599, or 101 with webSocket. The default is 200. */
     status?: number;
     statusText?: string;
     headers?: DGateHeadersInit;
+    /** The socket that the client is connected to. */
+    webSocket?: WebSocket | null;
 }
 
 /** The body members of Request and Response. A body can be read only once. */

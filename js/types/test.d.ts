@@ -127,6 +127,16 @@ declare module "dgate/test" {
     }
     export interface TestResponse extends Message {
         readonly status: number;
+        /** The client's socket, if the status is 101. */
+        readonly webSocket: TestSocket | null;
+    }
+    /** The test's end of a WebSocket. Iterating it yields messages until it closes. */
+    export interface TestSocket extends AsyncIterable<string | Uint8Array> {
+        send(data: string | ArrayBuffer | ArrayBufferView): void;
+        close(code?: number, reason?: string): void;
+        /** Resolves to the next message. Rejects if the socket closes first. */
+        next(): Promise<string | Uint8Array>;
+        readonly closed: Promise<{ code: number; reason: string }>;
     }
     /** A request as a fake received it. */
     export interface FakeRequest extends Message {
@@ -154,6 +164,8 @@ declare module "dgate/test" {
         /** A body that is sent as JSON. */
         json?: unknown;
         fail?: Failure;
+        /** Accepts a WebSocket, and gets the server's end. */
+        webSocket?(socket: TestSocket): unknown;
     }
     /** A response, a body with status 200, or a status code. */
     export type Answer = AnswerInit | string | number | null | undefined;
@@ -229,6 +241,8 @@ declare module "dgate/test" {
         request(line: string | RequestOptions, options?: RequestOptions): Promise<TestResponse>;
         get(path: string, options?: RequestOptions): Promise<TestResponse>;
         post(path: string, body?: BodyInit, options?: RequestOptions): Promise<TestResponse>;
+        /** Sends a WebSocket handshake. */
+        connect(path?: string, options?: RequestOptions): Promise<TestResponse>;
         /** The requests that the upstream received, in order. */
         readonly forwarded: readonly FakeRequest[];
         readonly upstream: Fake | undefined;

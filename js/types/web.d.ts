@@ -66,6 +66,8 @@ declare class Response implements DGateBody {
     readonly statusText: string;
     readonly headers: Headers;
     clone(): Response;
+    /** The socket of a 101 response. */
+    readonly webSocket: WebSocket | null;
     readonly body: ReadableStream<Uint8Array> | null;
     readonly bodyUsed: boolean;
     text(): Promise<string>;
@@ -418,6 +420,64 @@ declare class MessageChannel {
     readonly port1: MessagePort;
     readonly port2: MessagePort;
 }
+
+declare class CloseEvent extends Event {
+    constructor(type: string, init?: { code?: number; reason?: string; wasClean?: boolean });
+    /** 1005: the close frame had no code. 1006: the connection ended without a close frame. */
+    readonly code: number;
+    readonly reason: string;
+    readonly wasClean: boolean;
+}
+
+declare class ErrorEvent extends Event {
+    constructor(type: string, init?: { message?: string; error?: unknown });
+    readonly message: string;
+    readonly error: any;
+}
+
+interface WebSocketEventMap {
+    open: Event;
+    /** data is a string, or as binaryType says. */
+    message: MessageEvent;
+    error: ErrorEvent;
+    close: CloseEvent;
+}
+
+declare class WebSocket extends EventTarget {
+    /** Connects to a server. The socket ends with its request. */
+    constructor(url: string | URL, init?: string | string[] | { protocols?: string | string[]; headers?: Headers | Record<string, string> });
+    static readonly CONNECTING: 0;
+    static readonly OPEN: 1;
+    static readonly CLOSING: 2;
+    static readonly CLOSED: 3;
+    readonly readyState: number;
+    readonly url: string | null;
+    readonly protocol: string;
+    readonly extensions: "";
+    /** The length of the send queue in bytes. */
+    readonly bufferedAmount: number;
+    /** The default is "arraybuffer". */
+    binaryType: "arraybuffer" | "blob";
+    /** Starts the events of an end of a WebSocketPair, or of the socket of a Response. */
+    accept(): void;
+    send(data: DGateBytes | Blob): void;
+    close(code?: number, reason?: string): void;
+    onopen: ((event: Event) => unknown) | null;
+    onmessage: ((event: MessageEvent) => unknown) | null;
+    onerror: ((event: ErrorEvent) => unknown) | null;
+    onclose: ((event: CloseEvent) => unknown) | null;
+    addEventListener<K extends keyof WebSocketEventMap>(
+        type: K,
+        listener: (event: WebSocketEventMap[K]) => unknown,
+        options?: Parameters<EventTarget["addEventListener"]>[2],
+    ): void;
+    addEventListener(...args: Parameters<EventTarget["addEventListener"]>): void;
+    removeEventListener<K extends keyof WebSocketEventMap>(type: K, listener: (event: WebSocketEventMap[K]) => unknown): void;
+    removeEventListener(...args: Parameters<EventTarget["removeEventListener"]>): void;
+}
+
+/** Two connected sockets. Accept one, and return the other in a Response with status 101. */
+declare const WebSocketPair: new () => { 0: WebSocket; 1: WebSocket; [Symbol.iterator](): Iterator<WebSocket> };
 
 type DGateUrlPart = "protocol" | "username" | "password" | "hostname" | "port" | "pathname" | "search" | "hash";
 type URLPatternInput = string | URL | Partial<Record<DGateUrlPart | "baseURL", string>>;

@@ -14,6 +14,7 @@
 #include "runtime/harness_scheduled.h"
 #include "runtime/http_json.h"
 #include "runtime/selected_modules.h"
+#include "runtime/test_websockets.h"
 #include "script/script_clock.h"
 
 extern const char js_tool_test[]; /* NUL-terminated: embedded by cmake/javascript.cmake */
@@ -39,6 +40,7 @@ struct tracked_exchange {
     json_int_t id;
     struct harness_route *route;
     struct exchange *x;
+    bool is_tunnel; /* its 101 was reported */
 };
 
 struct test_session {
@@ -63,8 +65,9 @@ struct test_session {
         uint64_t entries;       /* the harness's count at the last check */
         unsigned idle;          /* loop iterations without activity */
     } step;
-    json_t *events;         /* not yet delivered */
-    struct ilist scheduled; /* runs of scheduled() (harness_scheduled.h) */
+    json_t *events;          /* not yet delivered */
+    struct ilist scheduled;  /* runs of scheduled() (harness_scheduled.h) */
+    struct ilist websockets; /* test_websockets.h */
     json_int_t ids;
 };
 
@@ -210,6 +213,15 @@ static json_t *make_route(struct test_session *s, const json_t *args, struct err
     return r != NULL ? json_pack("{s:I}", "route", (json_int_t)s->routes.n) : NULL;
 }
 
+/* Moves the Upgrade header to where a parser puts it. Returns true. */
+static bool take_upgrade(struct http_head *head)
+{
+    const struct http_header *f = http_head_find(&head->headers, HTTP_HEADER_UPGRADE);
+    head->upgrade = f != NULL ? f->value : STR("");
+    (void)http_head_remove_id(&head->headers, HTTP_HEADER_UPGRADE);
+    return true;
+}
+
 static bool read_head(const json_t *args, struct arena *a, struct http_head *head, struct err *e)
 {
     *head = (struct http_head){.method = json_text_str(json_object_get(args, "method")),
@@ -222,8 +234,8 @@ static bool read_head(const json_t *args, struct arena *a, struct http_head *hea
         (void)err_set(e, ERR_INVALID, "\"%.*s\" is not a method", STR_ARG(head->method));
     else if (head->target.len + head->authority.len > HEAD_MAX)
         (void)err_set(e, ERR_TOO_LARGE, "the path is longer than %d bytes", HEAD_MAX);
-    else
-        return http_json_parse_headers(json_object_get(args, "headers"), a, &head->headers, e);
+    else if (http_json_parse_headers(json_object_get(args, "headers"), a, &head->headers, e))
+        return take_upgrade(head);
     return false;
 }
 
@@ -248,7 +260,9 @@ static json_t *send_request(struct test_session *s, const json_t *args, struct e
         harness_route_link(r, &head, e)) {
         head.content_length = (int64_t)body.len;
         const struct tracked_exchange n = {
-            ++s->ids, r, harness_route_request(r, &head, buf_str(&body), text_of(args, "address"))};
+            .id = ++s->ids,
+            .route = r,
+            .x = harness_route_request(r, &head, buf_str(&body), text_of(args, "address"))};
         vec_push(&s->requests, n);
         result = json_pack("{s:I}", "request", n.id);
     }
@@ -287,7 +301,11 @@ static bool respond_as_upstream(struct exchange *up, const json_t *args, struct 
     const bool ok =
         http_json_parse_headers(json_object_get(args, "headers"), &a, &head.headers, e) &&
         http_json_parse_body(json_object_get(args, "body"), &body, e);
-    if (ok) {
+    if (ok && status == 101) {
+        head.upgrade = STR("websocket");
+        head.content_length = HTTP_LENGTH_UNKNOWN;
+        exchange_mem_head(up, &head);
+    } else if (ok) {
         head.no_body = status == 204 || status == 304 ||
                        str_eq(exchange_mem_sent(up)->head->method, STR("HEAD"));
         head.content_length = (int64_t)body.len;
@@ -313,6 +331,8 @@ static json_t *handle_upstream_response(struct test_session *s, const json_t *ar
             fail_upstream(up, failure);
         else if (!up->done && !respond_as_upstream(up, args, e))
             return NULL;
+        if (!up->done && json_integer_value(json_object_get(args, "status")) == 101)
+            test_websockets_add(&s->websockets, id, up);
         s->upstreams.v[i] = s->upstreams.v[--s->upstreams.n];
         break;
     }
@@ -367,6 +387,8 @@ static void serve(struct test_session *s, const struct command *q)
         result = send_request(s, q->args, &e);
     } else if (strcmp(op, "answer") == 0) {
         result = handle_upstream_response(s, q->args, &e);
+    } else if (strcmp(op, "websocket") == 0) {
+        result = test_websockets_send(&s->websockets, q->args, &e) ? json_null() : NULL;
     } else if (strcmp(op, "step") == 0) {
         (void)err_set(&e, ERR_CONFLICT,
                       "the clock is already being advanced: await the previous call");
@@ -400,7 +422,9 @@ static json_t *response_event(json_int_t id, const struct harness_route *r,
     if (sent->head != NULL) {
         (void)json_object_set_new(event, "status", json_integer(sent->head->status));
         (void)json_object_set_new(event, "headers", http_json_headers(&sent->head->headers));
-        (void)json_object_set_new(event, "body", http_json_body(buf_str(&sent->data)));
+        (void)json_object_set_new(
+            event, "body",
+            http_json_body(sent->head->status == 101 ? STR("") : buf_str(&sent->data)));
     }
     if (sent->reset || sent->head == NULL)
         (void)json_object_set_new(event, "reset", json_text_string(str_of(reset_text(r, x))));
@@ -427,7 +451,7 @@ static void collect_upstreams(struct test_session *s, size_t route)
 {
     struct exchange *up = NULL;
     while ((up = harness_route_next_upstream(s->routes.v[route])) != NULL) {
-        const struct tracked_exchange n = {++s->ids, s->routes.v[route], up};
+        const struct tracked_exchange n = {.id = ++s->ids, .route = s->routes.v[route], .x = up};
         vec_push(&s->upstreams, n);
         (void)json_array_append_new(s->events, upstream_event(n.id, route + 1, up));
     }
@@ -437,9 +461,17 @@ static void collect_responses(struct test_session *s)
 {
     for (size_t i = s->requests.n; i > 0; i--) {
         const struct tracked_exchange n = s->requests.v[i - 1];
-        if (!harness_route_is_done(n.x))
+        const struct http_head *head = exchange_mem_sent(n.x)->head;
+        if (!n.is_tunnel && head != NULL && head->status == 101) {
+            (void)json_array_append_new(s->events, response_event(n.id, n.route, n.x));
+            test_websockets_add(&s->websockets, n.id, n.x);
+            s->requests.v[i - 1].is_tunnel = true;
             continue;
-        (void)json_array_append_new(s->events, response_event(n.id, n.route, n.x));
+        }
+        if (n.is_tunnel ? !n.x->done : !harness_route_is_done(n.x))
+            continue;
+        if (!n.is_tunnel)
+            (void)json_array_append_new(s->events, response_event(n.id, n.route, n.x));
         harness_route_release(n.route, n.x);
         s->requests.v[i - 1] = s->requests.v[--s->requests.n];
     }
@@ -497,6 +529,7 @@ static bool pump(void *user)
         progress = harness_route_pump(s->routes.v[i]) || progress;
         collect_upstreams(s, i);
     }
+    progress = test_websockets_collect(&s->websockets, s->events) || progress;
     collect_responses(s);
     progress = run_next_command(s) || progress;
     progress = deliver_event(s) || progress;
@@ -507,6 +540,7 @@ static bool pump(void *user)
 static void cancel_pending(struct test_session *s)
 {
     struct err e = {.code = ERR_CANCELED, .msg = "the test has ended"};
+    test_websockets_clear(&s->websockets);
     for (size_t i = 0; i < s->requests.n; i++)
         harness_route_release(s->requests.v[i].route, s->requests.v[i].x);
     s->requests.n = 0;
@@ -638,6 +672,7 @@ struct test_session *test_session_create(const struct config *config,
     struct test_session *s = mem_alloc(sizeof(*s));
     s->events = json_array();
     ilist_init(&s->scheduled);
+    ilist_init(&s->websockets);
     s->harness.tool = on_tool;
     s->harness.tool_user = s;
     harness_open(&s->harness, config);

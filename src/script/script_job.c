@@ -20,6 +20,7 @@ struct script_job {
     uint32_t call; /* sequence number of the call */
     struct str error_text;
     void (*load)(void *user);
+    void (*turn)(struct script_run *r, double ticket);
     double ticket; /* to settle; 0: the job settles none */
     enum script_run_settlement how;
     JSValueRef value; /* held by root; may be NULL */
@@ -154,6 +155,22 @@ void script_job_load(struct script_run *r, void (*load)(void *user))
     struct script_job *j = add(r, run_load);
     j->pending.is_unawaited = true;
     j->load = load;
+}
+
+static void run_turn(struct script_queue_item *item, uint64_t waited_ns)
+{
+    (void)waited_ns;
+    const struct script_job j = take(item);
+    j.turn(j.run, j.ticket);
+}
+
+void script_job_turn(struct script_run *r, double ticket,
+                     void (*turn)(struct script_run *r, double ticket))
+{
+    struct script_job *j = add(r, run_turn);
+    j->pending.is_unawaited = true;
+    j->ticket = ticket;
+    j->turn = turn;
 }
 
 static void run_cancel(struct script_queue_item *item, uint64_t waited_ns)

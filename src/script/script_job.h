@@ -35,6 +35,10 @@ void script_job_settle(struct script_run *r, double ticket, enum script_run_sett
 /* Queues load(r->user), which runs the top-level code of a program. */
 void script_job_load(struct script_run *r, void (*load)(void *user));
 
+/* Queues turn(r, ticket), for an operation that produces its value only when it may run. */
+void script_job_turn(struct script_run *r, double ticket,
+                     void (*turn)(struct script_run *r, double ticket));
+
 /* Queues script_run_cancel_now(), ahead of the run's other jobs. */
 void script_job_cancel(struct script_run *r, double ticket);
 

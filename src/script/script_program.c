@@ -351,6 +351,8 @@ static void init_modules(struct script_program *p, const struct model_route *rou
         p->may_fetch_route |= mentions(modules[i], STR("fetchRoute"));
         p->may_read_json |= mentions(modules[i], STR("readJson"));
         p->may_retry |= mentions(modules[i], STR("retry"));
+        p->may_read_messages = p->may_read_messages || mentions(modules[i], STR("WebSocketPair")) ||
+                               mentions(modules[i], STR("watchMessages"));
         p->may_await = p->may_await || mentions(modules[i], STR("async")) ||
                        mentions(modules[i], STR("Promise")) || mentions(modules[i], STR("then"));
         p->start_awaits |= compiled_flag(modules[i], "waits");
@@ -609,6 +611,11 @@ uint32_t script_program_functions(const struct script_program *p)
 bool script_program_may_await(const struct script_program *p)
 {
     return p->may_await;
+}
+
+bool script_program_may_read_messages(const struct script_program *p)
+{
+    return p->may_read_messages;
 }
 
 bool script_program_may_retry(const struct script_program *p)

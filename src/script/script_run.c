@@ -174,6 +174,8 @@ static void stop(struct script_run *r, enum script_status status)
     if (!r->calling) {
         char *text = limit_text(r, status);
         r->vm->bindings->body_fail(r, text);
+        if (r->has_websocket)
+            r->vm->bindings->websocket_stop(r, status, text);
         free(text);
         return;
     }
@@ -621,7 +623,8 @@ bool script_run_defer_end(struct script_run *r)
 
 static bool must_notify(const struct script_run *r)
 {
-    return r->program->has_fetch_handler || (r->calling && !r->ended) || r->body_stream.ticket > 0;
+    return r->program->has_fetch_handler || (r->calling && !r->ended) ||
+           r->body_stream.ticket > 0 || r->has_websocket;
 }
 
 bool script_run_must_queue_cancel(const struct script_run *r, bool is_disconnected)

@@ -115,6 +115,11 @@ void script_vm_note_contention(struct script_vm *vm)
         vm->queue.contended_ms = loop_now_ms(vm->loop);
 }
 
+const struct websocket_stats *script_vm_websocket_stats(const struct script_vm *vm)
+{
+    return &vm->websockets;
+}
+
 const struct body_budget *script_vm_values(const struct script_vm *vm)
 {
     return vm->values;

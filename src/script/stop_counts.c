@@ -30,7 +30,8 @@ static void trip(const struct script_run *r, uint32_t stops)
 void stop_counts_add_stop(const struct script_run *r)
 {
     struct script_vm *vm = r->vm;
-    if (vm->limits.stops_max == 0 || !r->calling || r->x == NULL || r->x->client.len == 0)
+    if (vm->limits.stops_max == 0 || (!r->calling && !r->has_websocket) || r->x == NULL ||
+        r->x->client.len == 0)
         return;
     const uint64_t now = loop_now_ms(vm->loop);
     const uint64_t key = key_of(r);

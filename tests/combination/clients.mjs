@@ -5,6 +5,7 @@ import http2 from 'node:http2';
 import https from 'node:https';
 import net from 'node:net';
 import tls from 'node:tls';
+import { WebSocket } from 'ws';
 import { FEATURES, GUARDS } from './features.mjs';
 import { RANGE, checkExchange } from './invariants.mjs';
 import { count, fault } from './ledger.mjs';
@@ -169,6 +170,25 @@ export class Clients {
         if (!/^HTTP\/1.1 101/.test(head)) return void socket.destroy();
         if (slot.guarded && !request.caller) fault('a request without a credential is served', request);
         await this.#echo(r, socket, closed, 'websocket');
+    }
+
+    // Real frames, which modules may read.
+    async messages(r, slot) {
+        const request = this.#connectionTo(r, slot);
+        const { socket, closed } = this.#connect(request);
+        const ws = new WebSocket(`ws://${HOST}:${request.port}${slot.prefix}/ws`, 'messages', { headers: request.headers, createConnection: () => socket });
+        const unanswered = Array.from({ length: 1 + r.below(5) }, () => content(`${++this.#serial}_${r.pick(SIZES)}`));
+        ws.on('error', ignore).on('open', () => {
+            if (slot.guarded && !request.caller) fault('a request without a credential is served', request);
+            for (const data of unanswered) ws.send(data);
+            if (r.odds(0.2)) setTimeout(() => (r.odds(0.5) ? ws.close() : ws.terminate()), r.below(30));
+        });
+        ws.on('message', (data) => {
+            count('message');
+            if (unanswered.shift()?.equals(data) !== true) fault('a WebSocket changes or reorders messages', request);
+            if (unanswered.length === 0) ws.close(1000);
+        });
+        await closed;
     }
 
     async tcp(r) {

@@ -57,6 +57,10 @@ export const FILTERS = {
         let n = 0;
         c.upstream().watchEvents({ member: "usage", onEvent: () => (n++ % 200 === 3 ? nap() : undefined) });
     }`,
+    watchMessages: `export function responseModifier(c) {
+        const pass = (data) => (Math.random() < 0.2 ? nap().then(() => data) : undefined);
+        if (c.upstream().headers.get("sec-websocket-protocol") === "messages") c.upstream().watchMessages({ fromClient: pass, fromUpstream: pass });
+    }`,
     retry: `export async function responseModifier(c) {
         if (c.upstream().statusCode <= 400 && Math.random() > 0.2) return;
         c.retry();
@@ -131,6 +135,13 @@ export const HANDLERS = {
     fetchRoute: `export default { fetch(q, env, c) {
         const url = new URL(q.url);
         return c.fetchRoute(new Request(url.origin + next(url.pathname), q));
+    } };`,
+    webSocket: `export default { fetch(q) {
+        if (q.headers.get("sec-websocket-protocol") !== "messages") return fetch(new Request(UPSTREAM + new URL(q.url).pathname, q));
+        const [client, server] = new WebSocketPair();
+        server.accept();
+        server.onmessage = (e) => server.send(e.data);
+        return new Response(null, { status: 101, webSocket: client, headers: { "sec-websocket-protocol": "messages" } });
     } };`,
     fetch: `export default { async fetch(q, env, c) {
         const r = await fetch(new Request(UPSTREAM + new URL(q.url).pathname, q));

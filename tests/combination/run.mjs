@@ -58,7 +58,7 @@ async function runClient(own, isOver) {
         exchanges++;
         const slot = own.pick(SLOTS);
         if (own.odds(0.04)) await clients[own.pick(['tcp', 'tunnel'])](own);
-        else if (own.odds(0.06)) await clients.webSocket(own, slot);
+        else if (own.odds(0.08)) await clients[own.pick(['webSocket', 'messages'])](own, slot);
         else for (const name of (await clients.exchange(own, slot)).acted) count(name, acted);
         await sleep(1); // connections to a deleted listener fail at once
     }

@@ -7,6 +7,7 @@ import net from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
+import { WebSocketServer } from 'ws';
 import { ACCESS_TOKEN } from './features.mjs';
 import { checkUpstreamBody, checkUpstreamRequest, senderOf } from './invariants.mjs';
 import { SIZES, content, dribble, ignore, random } from './random.mjs';
@@ -131,8 +132,14 @@ export class Upstreams {
 
     #upgrade(upstream, req, socket) {
         checkUpstreamRequest(upstream, req);
+        if (req.headers['sec-websocket-protocol'] === 'messages') return this.#echoMessages(req, socket);
         socket.write('HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n');
         this.#echo(socket);
+    }
+
+    #echoMessages(req, socket) {
+        new WebSocketServer({ noServer: true }).handleUpgrade(req, socket, Buffer.alloc(0), (ws) => ws.on('error', ignore).on('message', (data) => ws.send(data)));
+        if (this.#odds(0.2)) setTimeout(() => socket.destroy(), this.#r.below(100));
     }
 
     #echo(socket) {

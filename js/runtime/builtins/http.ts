@@ -2,7 +2,7 @@
 
 import { resume } from "../async_context";
 import { jsonText, requireBytes } from "../body";
-import { addWaiting, currentContext, currentRequest, removeWaiting, requireCurrent, requireOwner } from "../current";
+import { addWaiting, currentContext, currentRequest, nextTicket, removeWaiting, requireCurrent, requireOwner } from "../current";
 import { fetchHook } from "../fetch_hook";
 import { fetchUrl, isLocalUrl, requireRawTarget } from "../fetch_url";
 import { addMissing, Headers, type HeadersInit } from "../fields";
@@ -12,12 +12,13 @@ import { once } from "../once";
 import { ClientSignal, isLate, lateResult } from "../request_end";
 import { extract, ownerOf, sourceOf, takeContent, type Content } from "../web/body";
 import { givenSignal, isRequest, requestIn, requireDuplex, requireMethod, requireRedirect, requireSignal, type Request, type Signal } from "../web/request";
-import { ofAnswer, type Answer, type Response } from "../web/response";
+import { ofAnswer, setWebSocket, type Answer, type Response } from "../web/response";
 import { NativeStream } from "../web/native_stream";
 import { readAll } from "../web/read_all";
 import { Upload } from "../web/upload";
 import type { Stream } from "../web/streams";
 import type { Source } from "../web/pump";
+import { webSockets } from "../websocket_hook";
 
 declare function require(name: string): unknown;
 
@@ -111,14 +112,20 @@ function start(call: Call, body: Bytes | undefined, upload?: Upload): Promise<Re
     if (call.routeOf !== undefined) requireOwner(call.routeOf, "the ctx");
     const faked = isRoute ? undefined : fetchHook.fake?.(sentUrl(call), call.method, [...call.headers].flat(), body);
     if (faked !== undefined) {
-        const answered = faked.then(
-            (a) => ofAnswer(handle, owner, call.method, [`${a.status} 0 0 ${call.url}\n\n${a.headers.flat().join("\n")}`, a.body]).response,
-        );
+        const answered = faked.then(({ status, headers, body, webSocket }) => {
+            const { response } = ofAnswer(handle, owner, call.method, [`${status} 0 0 ${call.url}\n\n${headers.flat().join("\n")}`, body]);
+            if (webSocket !== undefined) setWebSocket(response, () => webSocket);
+            return response;
+        });
         return signal === null ? answered : unlessAborted(answered, signal);
     }
     let head = `${call.method}\n${call.url}`;
     if (call.rawTarget !== undefined) head += ` ${call.rawTarget}`;
-    call.headers.forEach((value, name) => (head += `\n${name}\n${value}`));
+    let webSocketId = 0;
+    call.headers.forEach((value, name) => {
+        head += `\n${name}\n${value}`;
+        if (name === "upgrade" && value.toLowerCase() === "websocket" && call.method === "GET" && !isRoute) webSocketId = nextTicket();
+    });
     return new Promise((resolve, reject) => {
         let abortBody: ((reason: unknown) => void) | undefined;
         const onAbort = () => {
@@ -134,6 +141,10 @@ function start(call: Call, body: Bytes | undefined, upload?: Upload): Promise<Re
                 if (native === undefined) signal?.removeEventListener("abort", onAbort);
                 else abortBody = (reason) => native.fail(reason);
                 if (native === undefined) upload?.stop();
+                if (webSocketId !== 0 && response.status === 101) {
+                    const socket = webSockets().fetched(handle, webSocketId, response.url, response.headers.get("sec-websocket-protocol") ?? "");
+                    setWebSocket(response, () => socket);
+                }
                 resolve(response);
             },
             fail: (text) => {
@@ -147,7 +158,7 @@ function start(call: Call, body: Bytes | undefined, upload?: Upload): Promise<Re
             },
         });
         try {
-            host.fetch(handle, ticket, head, call.redirect, upload?.length ?? body, isRoute);
+            host.fetch(handle, ticket, head, call.redirect, upload?.length ?? body, isRoute, webSocketId);
         } catch (error) {
             removeWaiting(handle, ticket);
             upload?.stop(error);

@@ -13,7 +13,7 @@ interface EventInit {
     composed?: unknown;
 }
 
-type Callback = ((event: Event) => void) | { handleEvent?: unknown };
+type Callback = ((event: Event) => unknown) | { handleEvent?: unknown };
 
 interface Signal {
     readonly aborted: boolean;
@@ -37,10 +37,12 @@ function requireDictionary(value: unknown): object {
     return value;
 }
 
-function call(callback: Callback, target: EventTarget, event: Event): void {
+type OnResult = (result: unknown) => void;
+
+function call(callback: Callback, target: EventTarget, event: Event, onResult: OnResult | undefined): void {
     try {
-        if (typeof callback === "function") callback.call(target, event);
-        else (callback as { handleEvent: (event: Event) => void }).handleEvent(event);
+        const result = typeof callback === "function" ? callback.call(target, event) : (callback as { handleEvent: (event: Event) => unknown }).handleEvent(event);
+        if (result !== undefined) onResult?.(result);
     } catch (error) {
         logLine(Level.Error, "", `in an event listener: ${describe(error)}`, error);
         toolHook.lost?.(error);
@@ -48,7 +50,7 @@ function call(callback: Callback, target: EventTarget, event: Event): void {
 }
 
 let isEvent: (value: unknown) => value is Event;
-let dispatch: (event: Event, target: EventTarget, isTrusted: boolean) => boolean;
+let dispatch: (event: Event, target: EventTarget, isTrusted: boolean, onResult?: OnResult) => boolean;
 
 export class Event {
     #type: string;
@@ -76,30 +78,30 @@ export class Event {
 
     static {
         isEvent = (value): value is Event => typeof value === "object" && value !== null && #type in value;
-        dispatch = (event, target, isTrusted) => {
+        dispatch = (event, target, isTrusted, onResult) => {
             if (event.#isDispatched) throw domException("InvalidStateError", "the event is already being dispatched");
             event.#isTrusted = isTrusted;
             event.#isDispatched = true;
             event.#target = event.#currentTarget = target;
-            const listeners = listenersOf(target, event.#type);
-            for (const capture of [true, false]) {
-                if (event.#isStopped) break;
-                for (const listener of listeners) {
-                    if (event.#isStoppedNow) break;
-                    if (listener.capture === capture && !listener.removed) event.#tell(listener, target);
-                }
-            }
+            const listeners = listenersOf(target);
+            event.#tellAll(listeners, true, target, onResult);
+            event.#tellAll(listeners, false, target, onResult);
             event.#currentTarget = null;
             event.#isDispatched = event.#isStopped = event.#isStoppedNow = false;
             return !event.#isCanceled;
         };
     }
 
-    #tell(listener: Listener, target: EventTarget): void {
-        if (listener.once) removeListener(target, listener);
-        this.#isPassive = listener.passive;
-        call(listener.callback, target, this);
-        this.#isPassive = false;
+    #tellAll(listeners: Listener[], capture: boolean, target: EventTarget, onResult: OnResult | undefined): void {
+        if (this.#isStopped) return;
+        for (let i = 0; i < listeners.length && !this.#isStoppedNow; i++) {
+            const listener = listeners[i] as Listener;
+            if (listener.capture !== capture || listener.type !== this.#type || listener.removed) continue;
+            if (listener.once) removeListener(target, listener);
+            this.#isPassive = listener.passive;
+            call(listener.callback, target, this, onResult);
+            this.#isPassive = false;
+        }
     }
 
     get type(): string {
@@ -223,14 +225,14 @@ function requireSignal(signal: unknown): Signal | undefined {
 const isCapture = (options: unknown): boolean =>
     Boolean(typeof options === "object" && options !== null ? (options as { capture?: unknown }).capture : options);
 
-let listenersOf: (target: EventTarget, type: string) => Listener[];
+let listenersOf: (target: EventTarget) => Listener[];
 let removeListener: (target: EventTarget, listener: Listener) => void;
 
 export class EventTarget {
     #listeners: Listener[] = []; // another array with each change
 
     static {
-        listenersOf = (target, type) => target.#listeners.filter((l) => l.type === type);
+        listenersOf = (target) => target.#listeners;
         removeListener = (target, listener) => {
             listener.removed = true;
             listener.forget?.();
@@ -275,4 +277,9 @@ export class EventTarget {
 // An event of the runtime's own.
 export function fire(target: EventTarget, type: string): void {
     dispatch(new Event(type), target, true);
+}
+
+// Like fire(). onResult gets what each listener returns.
+export function fireEvent(target: EventTarget, event: Event, onResult: OnResult): void {
+    dispatch(event, target, true, onResult);
 }

@@ -2,6 +2,7 @@
 
 import { atob, btoa } from "../base64";
 import { TextDecoder, TextEncoder } from "../encoding";
+import { setWebSocketLoader } from "../websocket_hook";
 import { Crypto, crypto } from "./crypto";
 import { domExceptionClass } from "./dom_exception";
 import { defineLazily } from "./load";
@@ -47,7 +48,9 @@ export function defineLazyGlobals(): void {
     defineLazily(["CryptoKey", "SubtleCrypto"], () => require("./subtle") as typeof import("./subtle"));
     defineLazily(["CompressionStream", "DecompressionStream"], () => require("./compression") as typeof import("./compression"));
     defineLazily(["MessageChannel", "MessagePort", "MessageEvent"], () => require("./messages") as typeof import("./messages"));
-    defineLazily(["WebSocket"], () => require("./websocket") as typeof import("./websocket"));
+    defineLazily(["WebSocket", "WebSocketPair"], () => require("./websocket") as typeof import("./websocket"));
+    defineLazily(["CloseEvent", "ErrorEvent"], () => require("./websocket_events") as typeof import("./websocket_events"));
+    setWebSocketLoader(() => (require("../websocket/index") as typeof import("../websocket/index")).implementation);
     defineLazily(["navigator"], () => ({ navigator: { userAgent: "DGate", hardwareConcurrency: 1, language: "en", languages: ["en"] } }));
     defineLazily(["URLPattern"], () => (require("../node/packages") as typeof import("../node/packages")).loadPackage("urlPattern") as Record<string, unknown>);
     defineLazily(["Buffer"], () => require("./buffer") as typeof import("./buffer"));

@@ -13,6 +13,8 @@ interface MessageEventInit {
     ports?: Iterable<MessagePort>;
 }
 
+const NO_PORTS = Object.freeze([]);
+
 export class MessageEvent extends Event {
     readonly #data: unknown;
     readonly #origin: string;
@@ -21,11 +23,11 @@ export class MessageEvent extends Event {
 
     constructor(...args: [type?: unknown, init?: MessageEventInit | null]) {
         super(...(args as [unknown]));
-        const { data = null, origin = "", lastEventId = "", ports = [] } = args[1] ?? {};
+        const { data = null, origin = "", lastEventId = "", ports } = args[1] ?? {};
         this.#data = data;
         this.#origin = String(origin);
         this.#lastEventId = String(lastEventId);
-        this.#ports = Object.freeze([...ports]);
+        this.#ports = ports === undefined ? NO_PORTS : Object.freeze([...ports]);
     }
 
     get data(): unknown {

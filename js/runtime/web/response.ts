@@ -2,6 +2,7 @@
 
 import { jsonText } from "../body";
 import { addMissing, Headers, pairs, type HeadersInit } from "../fields";
+import { webSockets } from "../websocket_hook";
 import { Body, extract, mixInBody, shareBody, type Content } from "./body";
 import { exposed } from "./interface";
 import { NativeStream } from "./native_stream";
@@ -12,6 +13,7 @@ export interface ResponseInit {
     status?: number;
     statusText?: string;
     headers?: HeadersInit;
+    webSocket?: unknown;
 }
 
 // What host.fetch() settles with (src/script/host/host_fetch.c): a head, and behind it the body if all of it is ASCII; or a head,
@@ -24,6 +26,7 @@ interface Origin {
     redirected: boolean;
     type: string;
     owner: number; // the request that received it; 0: any request may use it
+    webSocket?: () => object; // of a 101
 }
 
 const OWN: Origin = { url: "", redirected: false, type: "default", owner: 0 };
@@ -44,7 +47,7 @@ function hasNoBody(status: number): boolean {
 function requireStatus(value: unknown): number {
     const status = value === undefined ? 200 : Number(value);
     if (!Number.isInteger(status) || status < 200 || status > 599)
-        throw new RangeError(`${String(value)} is not a status from 200 to 599`);
+        throw new RangeError(`${String(value)} is not a status from 200 to 599${status === 101 ? ": a 101 needs the option webSocket" : ""}`);
     return status;
 }
 
@@ -59,11 +62,21 @@ function requireReason(value: unknown): string {
 export const JSON_LINES = "content-type\napplication/json";
 export const TEXT_LINES = "content-type\ntext/plain;charset=UTF-8";
 
+function makeUpgrade(body: unknown, init: ResponseInit, webSocket: unknown): Inside {
+    if (!webSockets().isWebSocket(webSocket)) throw new TypeError("webSocket must be a WebSocket");
+    if (Number(init.status) !== 101) throw new RangeError("a response with a WebSocket must have status 101");
+    if (body !== undefined && body !== null) throw new TypeError("a response with status 101 cannot have a body");
+    const origin = { ...OWN, webSocket: () => webSocket };
+    return { status: 101, statusText: requireReason(init.statusText), headers: new Headers(init.headers), content: null, origin };
+}
+
 function make(body: unknown, init: ResponseInit | null | undefined, type?: "application/json"): Inside {
     if (init === undefined || init === null) {
         if (typeof body !== "string") return make(body, {}, type);
         return { status: 200, statusText: "", headers: type === undefined ? TEXT_LINES : JSON_LINES, content: body, origin: OWN };
     }
+    const { webSocket } = init;
+    if (webSocket !== undefined && webSocket !== null) return makeUpgrade(body, init, webSocket);
     // ctx.upstream(), as in new Response(body, ctx.upstream())
     const upstream = typeof init.status === "function" ? (init as unknown as { statusCode: number }) : undefined;
     const status = requireStatus(upstream === undefined ? init.status : upstream.statusCode);
@@ -103,6 +116,9 @@ export let hasReadHeaders: (response: Response) => boolean;
 
 // Returns the lines of its headers, if no Headers were made of them yet.
 export let headerLines: (response: Response) => string | undefined;
+
+// Gives a received 101 its WebSocket.
+export let setWebSocket: (response: Response, get: () => object) => void;
 
 // What an upstream answered, for who asked it with fetch().
 export function receivedResponse(status: number, statusText: string, url: string, headers: () => Headers, content: Content | Stream, owner = 0): Response {
@@ -183,6 +199,10 @@ export class Response extends Body {
         return (this.#headers = new Headers(own === "" ? [] : pairs(own.split("\n"))));
     }
 
+    get webSocket(): object | null {
+        return this.#origin.webSocket?.() ?? null;
+    }
+
     clone(): Response {
         return construct({
             status: this.#status,
@@ -196,6 +216,7 @@ export class Response extends Body {
     static {
         hasReadHeaders = (response) => typeof response.#headers !== "function";
         headerLines = (response) => (typeof response.#headers === "string" ? response.#headers : undefined);
+        setWebSocket = (response, get) => void (response.#origin.webSocket = get);
         isReceived = (value) => isResponse(value) && value.#origin.type === "basic";
         isResponse = (value): value is Response => typeof value === "object" && value !== null && #status in value;
     }

@@ -2,6 +2,9 @@
 
 import { encodeBody, Message, type BodyInit } from "./bodies";
 import type { Fields, WireBody } from "./tool";
+import type { TestSocket } from "./websocket";
+
+export type SocketHandler = (socket: TestSocket) => unknown;
 
 export interface AnswerInit {
     status?: number;
@@ -9,6 +12,7 @@ export interface AnswerInit {
     body?: BodyInit;
     json?: unknown;
     fail?: string;
+    webSocket?: SocketHandler;
 }
 
 export type Answer = AnswerInit | string | number | null | undefined;
@@ -43,7 +47,7 @@ export class FakeRequest extends Message {
 
 const FAILURES = ["CONNECT", "CONNECT_TIMEOUT", "RESOLVE", "TIMEOUT", "PEER_CLOSED", "PEER_RESET", "PROTOCOL"];
 
-const INIT_KEYS = ["status", "headers", "body", "json", "fail"];
+const INIT_KEYS = ["status", "headers", "body", "json", "fail", "webSocket"];
 
 function isTable(answers: Answers): answers is { [request: string]: Answer | Answerer } {
     return (
@@ -63,7 +67,7 @@ function matches(pattern: string, request: FakeRequest): boolean {
     return candidates.includes(wanted);
 }
 
-export type WireAnswer = { status: number; headers: Fields; body: WireBody } | { fail: string };
+export type WireAnswer = { status: number; headers: Fields; body: WireBody; webSocket?: SocketHandler } | { fail: string };
 
 function encodeAnswer(answer: Answer): WireAnswer {
     if (typeof answer === "number") return { status: answer, headers: [], body: { text: "" } };
@@ -73,6 +77,10 @@ function encodeAnswer(answer: Answer): WireAnswer {
         if (!FAILURES.includes(init.fail))
             throw new TypeError(`fail must be one of ${FAILURES.join(", ")}, not ${JSON.stringify(init.fail)}`);
         return { fail: init.fail };
+    }
+    if (init.webSocket !== undefined) {
+        if (typeof init.webSocket !== "function") throw new TypeError("webSocket must be a function, which gets the socket");
+        return { status: 101, headers: fieldsOf(init.headers), body: { text: "" }, webSocket: init.webSocket };
     }
     const status = init.status ?? 200;
     if (!Number.isInteger(status) || status < 200 || status > 999)

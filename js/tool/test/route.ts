@@ -1,6 +1,6 @@
 // Routes made of modules, and requests to them.
 
-import { Fake, fieldsOf, type Answers } from "./answers";
+import { Fake, fieldsOf, type Answers, type SocketHandler } from "./answers";
 import { decodeBody, encodeBody, Message, type BodyInit } from "./bodies";
 import { requireKnown } from "./options";
 import {
@@ -12,11 +12,15 @@ import {
     type UpstreamEvent,
     type WireBody,
 } from "./tool";
+import { socketOfFetch, socketOfTunnel, takeEvent, type TestSocket } from "./websocket";
 
 export class TestResponse extends Message {
     readonly status: number;
 
-    constructor(event: ResponseEvent) {
+    constructor(
+        event: ResponseEvent,
+        readonly webSocket: TestSocket | null,
+    ) {
         super(event.headers, event.body);
         this.status = event.status;
     }
@@ -102,6 +106,8 @@ const SELECTED_MODULES = [
 
 // --- what goes on in the test at hand ---
 
+const INTERNAL_ERROR = 1011;
+
 interface Waiting {
     resolve(response: TestResponse): void;
     reject(error: Error): void;
@@ -109,6 +115,7 @@ interface Waiting {
 
 class Turn {
     readonly waiting = new Map<number, Waiting>();
+    private readonly sockets = new Map<number, TestSocket>();
     failure: Error | undefined; // of a fake: the test fails with it
 
     // Answers what comes, until the test ends.
@@ -117,22 +124,42 @@ class Turn {
     }
 
     private take(event: ToolEvent): void {
-        if (event.event !== "response") {
+        if (event.event === "upstream") {
             void this.serve(event);
             return;
         }
+        if (event.event !== "response") return takeEvent(this.sockets.get(event.id) as TestSocket, event);
         const waiting = this.waiting.get(event.id);
         this.waiting.delete(event.id);
         if (this.failure !== undefined) waiting?.reject(this.failure);
         else if (event.reset !== undefined)
             waiting?.reject(new Error(`the response was aborted: ${event.reset}`));
-        else waiting?.resolve(new TestResponse(event));
+        else waiting?.resolve(new TestResponse(event, event.status === 101 ? this.open(event.id) : null));
+    }
+
+    private open(id: number): TestSocket {
+        const socket = socketOfTunnel(id);
+        this.sockets.set(id, socket);
+        return socket;
+    }
+
+    // A handler that fails closes its socket, so that the test does not wait for it.
+    async handleSocket(handler: SocketHandler, socket: TestSocket): Promise<void> {
+        try {
+            await handler(socket);
+        } catch (error) {
+            this.failure ??= error as Error;
+            socket.close(INTERNAL_ERROR);
+        }
     }
 
     private async serve(event: UpstreamEvent): Promise<void> {
         const fake = upstreams.get(event.route) as Fake;
         try {
-            await ask({ op: "answer", id: event.id, ...(await fake.handle(event)) });
+            const answer = await fake.handle(event);
+            const answered = ask({ op: "answer", id: event.id, ...answer });
+            if ("webSocket" in answer && answer.webSocket !== undefined) void this.handleSocket(answer.webSocket, this.open(event.id));
+            await answered;
         } catch (error) {
             this.failure ??= error as Error;
             await ask({ op: "answer", id: event.id, fail: "CONNECT" });
@@ -173,7 +200,7 @@ async function answerFetch(
     method: string,
     flat: string[],
     body: string | ArrayBuffer | ArrayBufferView | undefined,
-): Promise<{ status: number; headers: Fields; body: ArrayBuffer }> {
+): Promise<{ status: number; headers: Fields; body: ArrayBuffer; webSocket?: object }> {
     const headers: Fields = [];
     for (let i = 0; i + 1 < flat.length; i += 2) headers.push([flat[i] as string, flat[i + 1] as string]);
     const own = turn;
@@ -183,6 +210,11 @@ async function answerFetch(
         const sent = encodeBody({ body }).body ?? { text: "" };
         const answer = await fetchFake.handle({ method, url, headers, body: sent });
         if ("fail" in answer) throw new FetchFailure(`${url}: ${FAILED[answer.fail] ?? "the connection was closed"}`);
+        if (answer.webSocket !== undefined) {
+            const [socket, webSocket] = socketOfFetch();
+            void own.handleSocket(answer.webSocket, socket);
+            return { status: answer.status, headers: answer.headers, body: new ArrayBuffer(0), webSocket };
+        }
         const bytes = decodeBody(answer.body);
         return { status: answer.status, headers: answer.headers, body: bytes.slice().buffer as ArrayBuffer };
     } catch (error) {
@@ -213,6 +245,12 @@ function targetOf(path: string, query: Record<string, string> | undefined): stri
     const more = new URLSearchParams(query).toString();
     return path + (path.includes("?") ? "&" : "?") + more;
 }
+
+const HANDSHAKE: Fields = [
+    ["Upgrade", "websocket"],
+    ["Sec-WebSocket-Version", "13"],
+    ["Sec-WebSocket-Key", "dGhlIHNhbXBsZSBub25jZQ=="],
+];
 
 export class Route {
     readonly upstream: Fake | undefined;
@@ -306,6 +344,11 @@ export class Route {
 
     get(path: string, options?: RequestOptions): Promise<TestResponse> {
         return this.request({ ...options, method: "GET", path });
+    }
+
+    connect(path = "/", options?: RequestOptions): Promise<TestResponse> {
+        const headers = [...fieldsOf(options?.headers), ...HANDSHAKE];
+        return this.request({ ...options, method: "GET", path, headers });
     }
 
     post(path: string, body?: BodyInit, options?: RequestOptions): Promise<TestResponse> {

@@ -7,7 +7,7 @@ declare module "dgate/tool" {
             method: string,
             headers: string[],
             body: string | ArrayBuffer | ArrayBufferView | undefined,
-        ) => Promise<{ status: number; headers: [string, string][]; body: ArrayBuffer }>,
+        ) => Promise<{ status: number; headers: [string, string][]; body: ArrayBuffer; webSocket?: object }>,
     ): void;
     // Time, in milliseconds. wall: undefined unless it is stopped; now: of the clock that only goes forward.
     export const clock: {

@@ -26,7 +26,21 @@ export interface ResponseEvent {
     body: WireBody;
 }
 
-export type ToolEvent = UpstreamEvent | ResponseEvent;
+export interface MessageEvent {
+    event: "message";
+    id: number; // of the request, or of the upstream event
+    isText: boolean;
+    body: WireBody;
+}
+
+export interface CloseEvent {
+    event: "close";
+    id: number;
+    code: number;
+    reason: string;
+}
+
+export type ToolEvent = UpstreamEvent | ResponseEvent | MessageEvent | CloseEvent;
 
 // src/runtime/test_session.c answers these.
 export type Question =
@@ -47,6 +61,7 @@ export type Question =
     | { op: "next" }
     | { op: "answer"; id: number; status: number; headers: Fields; body: WireBody }
     | { op: "answer"; id: number; fail: string }
+    | { op: "websocket"; id: number; body: WireBody | null; isText?: boolean; code?: number } // with a code: a close frame
     | { op: "secret"; name: string; value: string }
     | { op: "step"; until: number | null } // null: whatever comes next
     | { op: "clear" };

@@ -16,6 +16,7 @@
 #include "http/fetch/fetch_proxy.h"
 #include "http/fetch/fetch_url.h"
 #include "http/tls/tls_client_config.h"
+#include "http/websocket_key.h"
 #include "io/loop.h"
 #include "io/timeout.h"
 
@@ -297,10 +298,50 @@ static bool choose_coding(struct fetch *f, struct http_head *head)
     return weaken_etag(&f->arena, &head->headers);
 }
 
+/* Returns true if a 101 completes the handshake (RFC 6455 section 4.1). */
+static bool accepts_websocket(const struct fetch *f, const struct http_head *head)
+{
+    const struct http_header *key =
+        http_head_find_name(&f->request.fields, STR("Sec-WebSocket-Key"));
+    const struct http_header *accept =
+        http_head_find_name(&head->headers, STR("Sec-WebSocket-Accept"));
+    char expected[WEBSOCKET_ACCEPT_SIZE];
+    websocket_key_accept(key->value, expected);
+    return str_eq_nocase(head->upgrade, STR("websocket")) && accept != NULL &&
+           str_eq(accept->value, str_of(expected)) &&
+           http_head_find_name(&head->headers, STR("Sec-WebSocket-Extensions")) == NULL;
+}
+
+static void open_websocket(struct fetch *f, const struct http_head *head)
+{
+    struct exchange *x = f->x;
+    if (!accepts_websocket(f, head)) {
+        fail(f, "the server's WebSocket handshake is invalid", NULL);
+        return;
+    }
+    const struct fetch_response response = {
+        .status = head->status,
+        .reason = head->reason,
+        .url = f->url.text,
+        .redirected = f->redirects > 0,
+        .empty = true,
+        .fields = head->headers,
+        .content_length = HTTP_LENGTH_UNKNOWN,
+    };
+    f->x = NULL;
+    exchange_detach(x);
+    f->request.on_websocket(f->user, &response, x);
+    release(f);
+}
+
 static void on_head(struct exchange *x, const struct http_head *head)
 {
     struct fetch *f = x->user;
     timeout_clear(&f->timer);
+    if (head->status == HTTP_STATUS_SWITCH && f->request.on_websocket != NULL) {
+        open_websocket(f, head);
+        return;
+    }
     if (head->status == HTTP_STATUS_SWITCH) {
         fail(f, "the server sent an unexpected 101 (Switching Protocols)", NULL);
         return;
@@ -550,6 +591,7 @@ static void begin_exchange(struct fetch *f)
         .headers = q->fields,
         .content_length = f->body_ended || !q->has_body ? (int64_t)f->body.len : q->stream_length,
         .no_body = !q->has_body,
+        .upgrade = q->on_websocket != NULL ? STR("websocket") : STR(""),
     };
     const struct tls_client_config_source tls = {.ca_pem = q->ca_pem};
     const struct http_client_request request = {
@@ -580,6 +622,25 @@ static bool add_default(struct fetch *f, struct str name, struct str value)
            http_head_add(fields, &f->arena, name, value);
 }
 
+/* The headers may be those of a client's handshake, whose key and extensions do not apply. */
+static enum err_code prepare_websocket(struct fetch *f, struct err *e)
+{
+    struct http_headers *fields = &f->request.fields;
+    if (f->pool->proxied[f->url.secure] && !fetch_proxy_bypasses(f->url.host)) {
+        return err_set(e, ERR_INVALID,
+                       "a WebSocket cannot use the environment's HTTP proxy: add %.*s to NO_PROXY",
+                       STR_ARG(f->url.host));
+    }
+    char *key = arena_alloc(&f->arena, WEBSOCKET_KEY_SIZE);
+    if (key != NULL)
+        websocket_key_generate(key);
+    (void)http_head_remove(fields, STR("Sec-WebSocket-Extensions"));
+    if (key == NULL || !http_head_set(fields, &f->arena, STR("Sec-WebSocket-Key"), str_of(key)) ||
+        !http_head_set(fields, &f->arena, STR("Sec-WebSocket-Version"), STR("13")))
+        return err_set(e, ERR_TOO_LARGE, "the headers are too large");
+    return ERR_OK;
+}
+
 enum err_code fetch_start(struct fetch *f, const struct fetch_request *request, struct err *e)
 {
     static const struct str forbidden[] = {{"CONNECT", 7}, {"TRACE", 5}, {"TRACK", 5}};
@@ -592,6 +653,8 @@ enum err_code fetch_start(struct fetch *f, const struct fetch_request *request, 
     enum err_code rc = fetch_url_parse(&f->arena, request->url, &f->url, e);
     if (rc == ERR_OK && request->raw_target.len > 0)
         rc = fetch_url_set_target(&f->arena, &f->url, request->raw_target, e);
+    if (rc == ERR_OK && request->on_websocket != NULL)
+        rc = prepare_websocket(f, e);
     if (rc != ERR_OK)
         return rc;
     if (!add_default(f, STR("User-Agent"), STR("DGate-Client/1.0")) ||

@@ -15,11 +15,13 @@
 #include "proxy/forward/proxy_upload.h"
 #include "proxy/modules/module_breaker.h"
 #include "proxy/modules/module_buffer.h"
+#include "proxy/modules/module_call.h"
 #include "proxy/modules/module_canary.h"
 #include "proxy/modules/module_error.h"
 #include "proxy/modules/module_error_format.h"
 #include "proxy/modules/module_events.h"
 #include "proxy/modules/module_reject.h"
+#include "proxy/modules/module_websocket.h"
 #include "proxy/modules/proxy_modules.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_listener.h"
@@ -77,6 +79,20 @@ enum proxy_action proxy_response_head(struct proxy_request *r)
     return PROXY_NEXT;
 }
 
+static void open_tunnel(struct proxy_request *r)
+{
+    struct proxy_response *response = &r->response;
+    if (str_eq_nocase(response->head.upgrade, STR("websocket")))
+        proxy_request_count(r, PROXY_COUNTER_WEBSOCKETS);
+    response->tunnel = true;
+    r->times.tunnel_ns = proxy_request_now(r) - r->times.begin_ns;
+    proxy_request_deadline_clear(r);
+    proxy_tunnel_touch(r);
+    proxy_upload_tunnel(r);
+    if (r->flow.is_websocket)
+        module_websocket_open(r);
+}
+
 enum proxy_action proxy_response_send_head(struct proxy_request *r)
 {
     struct proxy_response *response = &r->response;
@@ -90,15 +106,8 @@ enum proxy_action proxy_response_send_head(struct proxy_request *r)
     module_breaker_on_response(r);
     if (r->service_model != NULL && (r->service_model->buffering & MODEL_BUFFERING_RESPONSES) != 0)
         response_spool_begin(r, &received);
-    if (response->status == 101) {
-        if (str_eq_nocase(response->head.upgrade, STR("websocket")))
-            proxy_request_count(r, PROXY_COUNTER_WEBSOCKETS);
-        response->tunnel = true;
-        r->times.tunnel_ns = proxy_request_now(r) - r->times.begin_ns;
-        proxy_request_deadline_clear(r);
-        proxy_tunnel_touch(r);
-        proxy_upload_tunnel(r);
-    }
+    if (response->status == 101)
+        open_tunnel(r);
     return PROXY_NEXT;
 }
 
@@ -107,6 +116,8 @@ enum proxy_action proxy_response_relay(struct proxy_request *r)
     struct proxy_attempt *a = &r->attempt;
     if (r->flow.is_watched)
         return module_events_relay(r);
+    if (r->flow.is_websocket)
+        return module_websocket_relay(r);
     /* A module with pending work may still read the request body. */
     if (r->upload.buffered && r->upload.buffer.len > BODY_BUDGET_FREE && !r->response.tunnel &&
         (r->run == NULL || script_run_is_idle(r->run))) {
@@ -150,7 +161,11 @@ enum proxy_action proxy_response_from_module(struct proxy_request *r)
     proxy_attempt_cancel(r);
     struct http_headers headers;
     response->file = NULL;
-    if (!proxy_modules_build_response(r)) {
+    if (r->modules->x.response_status == 101 && module_websocket_has_client(r)) {
+        const enum proxy_action action = module_websocket_accept(r, r->modules->x.response_headers);
+        if (action != PROXY_NEXT)
+            return action;
+    } else if (!proxy_modules_build_response(r)) {
         const struct proxy_failure f = {.code = PROXY_CODE_MODULE_INVALID_RESPONSE,
                                         .message = "module produced an invalid response",
                                         .skip_error_handler = true};
@@ -167,6 +182,10 @@ enum proxy_action proxy_response_from_module(struct proxy_request *r)
     module_breaker_on_response(r);
     if (r->canary != NULL)
         module_canary_on_response(r);
+    if (response->status == 101) {
+        open_tunnel(r);
+        return proxy_request_jump(r, PROXY_RELAY);
+    }
     return proxy_request_jump(r, response->is_module_stream ? PROXY_STREAM : PROXY_SEND_BODY);
 }
 

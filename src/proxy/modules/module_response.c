@@ -8,6 +8,7 @@
 #include "proxy/modules/module_events.h"
 #include "proxy/modules/module_reject.h"
 #include "proxy/modules/module_retry.h"
+#include "proxy/modules/module_websocket.h"
 #include "proxy/modules/proxy_modules.h"
 #include "proxy/proxy_error.h"
 
@@ -140,6 +141,21 @@ static enum proxy_action begin_watching(struct proxy_request *r)
     return module_events_begin(r) ? PROXY_NEXT : proxy_error_out_of_memory(r);
 }
 
+/* The response is a 101, and a module has taken a connection. */
+static enum proxy_action apply_websocket(struct proxy_request *r)
+{
+    struct script_exchange *x = &r->modules->x;
+    if (!module_websocket_has_client(r) || !proxy_headers_sanitize(&x->response_headers)) {
+        return module_call_reject_result(
+            r, PROXY_CODE_RESPONSE_MODIFIER_FAILED, "module produced an invalid response",
+            module_websocket_has_client(r)
+                ? no_detail
+                : STR("a module accepted the upstream's WebSocket, but returned none for the "
+                      "client"));
+    }
+    return module_websocket_accept(r, x->upstream_headers);
+}
+
 enum proxy_action module_response_apply(struct proxy_request *r)
 {
     const struct proxy_modules *m = r->modules;
@@ -157,6 +173,8 @@ enum proxy_action module_response_apply(struct proxy_request *r)
         return module_retry_restart(r);
     if (m->outcome.responded)
         return module_reject_or_respond(r);
+    if (m->websocket != NULL && m->x.upstream_status == 101)
+        return apply_websocket(r);
     if (r->attempt.failed) {
         proxy_request_count(r, PROXY_COUNTER_UPSTREAM_ERRORS);
         return proxy_attempt_raise(r);

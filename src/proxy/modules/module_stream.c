@@ -21,6 +21,7 @@
 #include "proxy/modules/module_memory.h"
 #include "proxy/modules/module_retry.h"
 #include "proxy/modules/module_subrequest.h"
+#include "proxy/modules/module_websocket.h"
 #include "proxy/modules/proxy_modules.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_policy.h"
@@ -181,6 +182,8 @@ const struct script_stream_ops module_stream_flow = {
     .claim_header = module_headers_claim,
     .hold_body = module_memory_hold,
     .reject_body = reject_body,
+    .connect_websocket = module_websocket_connect,
+    .report_websocket = module_websocket_report,
 };
 
 void module_stream_request_data(struct proxy_request *r, struct str data)

@@ -23,6 +23,7 @@
 #include "proxy/modules/module_reject.h"
 #include "proxy/modules/module_retry.h"
 #include "proxy/modules/module_subrequest.h"
+#include "proxy/modules/module_websocket.h"
 #include "proxy/modules/proxy_program.h"
 #include "proxy/observe/proxy_trace.h"
 #include "proxy/proxy_error.h"
@@ -71,11 +72,15 @@ static size_t stripped_length(const struct proxy_request *r)
 }
 
 /* Shows modules the Upgrade header, so they can detect a WebSocket. Their changes to it are
- * ignored. */
+ * ignored. Modules cannot read compressed messages, so the upstream gets no such offer. */
 static bool expose_upgrade(struct proxy_request *r)
 {
     const struct str upgrade = proxy_headers_upgrade(r->down->request);
-    return upgrade.len == 0 || http_head_add(&r->headers, &r->down->arena, STR("Upgrade"), upgrade);
+    if (upgrade.len == 0)
+        return true;
+    if (script_program_may_read_messages(r->program))
+        (void)http_head_remove(&r->headers, STR("Sec-WebSocket-Extensions"));
+    return http_head_add(&r->headers, &r->down->arena, STR("Upgrade"), upgrade);
 }
 
 void proxy_modules_show_service(struct proxy_request *r)
@@ -90,6 +95,8 @@ void proxy_modules_show_service(struct proxy_request *r)
 void proxy_modules_reset_exchange(struct proxy_request *r)
 {
     struct script_exchange *x = &r->modules->x;
+    if (r->modules->websocket != NULL)
+        module_websocket_finish(r);
     buf_finish(&x->request_body.written);
     buf_finish(&x->upstream_body.written);
     buf_clear(&x->response_body);
@@ -410,6 +417,8 @@ void proxy_modules_finish(struct proxy_request *r)
     }
     if (r->endpoint != NULL)
         proxy_endpoint_finish(r);
+    if (m->websocket != NULL)
+        module_websocket_finish(r);
     module_breaker_on_response(r);
     ilist_remove(&m->waiter.node);
     proxy_modules_end(r);

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "catalog/catalog.h"
 #include "http/fetch/fetch.h"
+#include "http/websocket_stats.h"
 #include "io/spill_file.h"
 #include "node/node_segment.h"
 #include "node/node_series.h"
@@ -17,6 +18,7 @@
 #include "proxy/modules/handler_cache.h"
 #include "proxy/modules/module_stream.h"
 #include "proxy/modules/module_subrequest.h"
+#include "proxy/modules/module_websocket.h"
 #include "proxy/pipeline/proxy_events.h"
 #include "proxy/proxy_context.h"
 #include "proxy/proxy_policy.h"
@@ -82,6 +84,7 @@ void proxy_destroy(struct proxy *p)
     assert(p->stats.active == 0);
     fetch_pool_destroy(p->fetch_pool);
     handler_cache_destroy(p->handler_cache);
+    module_websocket_stop(p);
     proxy_concurrency_finish(p);
     proxy_lease_finish(&p->leases);
     proxy_timer_finish(&p->timers);
@@ -90,6 +93,12 @@ void proxy_destroy(struct proxy *p)
     free(p->global_headers.v);
     free(p->tag_headers.v);
     free(p);
+}
+
+void proxy_drain(struct proxy *p)
+{
+    p->is_draining = true;
+    module_websocket_drain(p);
 }
 
 void proxy_handle(void *user, struct exchange *x)
@@ -112,6 +121,16 @@ void proxy_set_https_hosts(struct proxy *p, const struct model_strings *hosts)
     proxy_access_set_https_hosts(&p->access, hosts);
 }
 
+static void add_websocket_stats(const struct websocket_stats *s, struct proxy_stats *ret)
+{
+    ret->counts[PROXY_COUNTER_WEBSOCKET_RECEIVED] = s->received;
+    ret->counts[PROXY_COUNTER_WEBSOCKET_SENT] = s->sent;
+    ret->counts[PROXY_COUNTER_WEBSOCKET_INVALID] = s->invalid;
+    ret->counts[PROXY_COUNTER_WEBSOCKET_TOO_LARGE] = s->too_large;
+    ret->counts[PROXY_COUNTER_WEBSOCKET_SLOW] = s->slow;
+    ret->counts[PROXY_COUNTER_WEBSOCKET_NO_MEMORY] = s->no_memory;
+}
+
 void proxy_stats_get(const struct proxy *p, struct proxy_stats *ret)
 {
     *ret = p->stats;
@@ -119,6 +138,7 @@ void proxy_stats_get(const struct proxy *p, struct proxy_stats *ret)
     const struct script_vm *vm = catalog_vm(p->catalog);
     const struct body_budget_stats values = body_budget_stats(script_vm_values(vm));
     ret->body_memory = bodies.used;
+    add_websocket_stats(script_vm_websocket_stats(vm), ret);
     const struct spill_file_stats spill = spill_file_stats(p->options.spill);
     ret->buffer_disk = spill.used;
     ret->counts[PROXY_COUNTER_BUFFER_WRITTEN] = spill.written;

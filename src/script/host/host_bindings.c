@@ -5,6 +5,7 @@
 #include "script/host/host_collector.h"
 #include "script/host/host_groups.h"
 #include "script/host/host_outbox.h"
+#include "script/host/host_websocket.h"
 #include "script/jsc/jsvalue.h"
 #include "script/jsc/native_function.h"
 #include "script/script_bindings.h"
@@ -21,6 +22,7 @@ static const struct host_function *const GROUPS[] = {
     host_forwarding_functions,  host_quota_functions,         host_log_fields_functions,
     host_trial_functions,       host_reject_functions,        host_caches_functions,
     host_html_functions,        host_cipher_stream_functions, host_dynamic_functions,
+    host_websocket_functions,
 };
 
 /* The first groups serve most requests. A realm creates the other functions when it needs them. */
@@ -76,6 +78,7 @@ const struct script_bindings *host_bindings_table(void)
         .body_drop = host_body_stream_drop,
         .body_detach = host_body_stream_detach,
         .body_end_waits = host_collector_end_waits,
+        .websocket_stop = host_websocket_stop,
     };
     return &table;
 }

@@ -10,10 +10,13 @@
 #include "base/mem.h"
 #include "base/time_units.h"
 #include "base/utf8.h"
+#include "http/exchange.h"
 #include "http/fetch/fetch.h"
+#include "http/websocket.h"
 #include "script/host/host_body.h"
 #include "script/host/host_groups.h"
 #include "script/host/host_stream.h"
+#include "script/host/host_websocket.h"
 #include "script/jsc/clock_gettime.h"
 #include "script/jsc/jsvalue.h"
 #include "script/script_job.h"
@@ -35,6 +38,7 @@ struct host_fetch {
     struct fetch *fetch;
     struct body_claim *claim; /* for the request body; may be NULL */
     double ticket;
+    double websocket_id;     /* for the connection, if it is a handshake; otherwise 0 */
     void *traced;            /* for script_fetch_observer.end; NULL: nothing to report */
     double write_ticket;     /* of a fetchWrite() that waits; 0: none */
     uint64_t first_write_ns; /* thread CPU clock; 0: no chunk yet */
@@ -214,6 +218,24 @@ static void on_failed(void *user, enum fetch_failure why, const char *text)
     host_stream_end(s, text);
 }
 
+static void on_websocket(void *user, const struct fetch_response *r, struct exchange *x)
+{
+    struct host_fetch *h = user;
+    JSContextRef ctx = script_run_context(h->run);
+    struct err e;
+    struct websocket *ws = host_websocket_create(h->run, h->websocket_id, true, &e);
+    trace_end(h, r->status, NULL);
+    if (ws == NULL) {
+        exchange_reset(x, EXCHANGE_CANCELED);
+        settle(h, SCRIPT_RUN_REJECT, jsvalue_text(ctx, str_of(e.msg)));
+        return;
+    }
+    websocket_adopt(ws, x);
+    if (!put_head(&h->head, r))
+        abort();
+    settle(h, SCRIPT_RUN_RESOLVE, response_value(ctx, h));
+}
+
 static void on_writable(void *user)
 {
     struct host_fetch *h = user;
@@ -303,6 +325,7 @@ static enum err_code begin(struct host_fetch *h, JSContextRef ctx, const JSValue
         .client = client,
         .redirect = (enum fetch_redirect)jsvalue_number(ctx, argv[3]),
         .has_body = !JSValueIsUndefined(ctx, argv[4]),
+        .on_websocket = h->websocket_id > 0 ? on_websocket : NULL,
     };
     h->is_writing = q.streams_body = q.has_body && JSValueIsNumber(ctx, argv[4]);
     if (q.streams_body)
@@ -328,8 +351,8 @@ static enum err_code begin(struct host_fetch *h, JSContextRef ctx, const JSValue
                         : err_set(e, ERR_UNAVAILABLE, HOST_BODY_NO_MEMORY);
 }
 
-/* fetch(handle, ticket, head, redirect, body). A number as the body is the length of one that
- * fetchWrite() sends; -1: unknown. */
+/* fetch(handle, ticket, head, redirect, body, isRoute, webSocketId). A number as the body is the
+ * length of one that fetchWrite() sends; -1: unknown. */
 static JSValueRef fetch(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                         const JSValueRef argv[], JSValueRef *exception)
 {
@@ -355,6 +378,7 @@ static JSValueRef fetch(JSContextRef ctx, JSObjectRef function, JSObjectRef this
     h->pending.kind = &kind;
     h->run = r;
     h->ticket = jsvalue_number(ctx, argv[1]);
+    h->websocket_id = host_number(ctx, argc, argv, 6);
     h->fetch = fetch_create(pool, r->module->limits.body_max, &events, h);
     h->task.run = on_task;
     buf_init(&h->head, HEAD_MAX);

@@ -125,6 +125,7 @@ static void stop(struct worker *w)
         listeners_stop(w->listeners[i]);
     worker_ports_stop(w->ports);
     accept_balance_stop(w->balance);
+    proxy_drain(w->proxy);
     atomic_store(&w->page->serves, 0); /* once this is visible, nothing more is accepted */
     timeout_set(&w->drain, DRAIN_AFTER_MS);
 }

@@ -110,9 +110,7 @@ const CASES = {
         return [Buffer.from(await subtle.digest("MD5", bytes("a"))).toString("hex"), subtle.timingSafeEqual(bytes("a"), bytes("a")), subtle.timingSafeEqual(bytes("a"), bytes("b")),
             codeOf(() => subtle.timingSafeEqual(bytes("a"), bytes(""))), await subtle.importKey("raw", bytes("k"), { name: "HMAC", hash: "MD5" }, false, ["sign"]).catch((e) => e.name)];`,
     ['0cc175b9c0f1b6a831c399e269772661', true, false, 'TypeError', 'NotSupportedError']],
-    'WebSocket exists for feature checks, and cannot connect': [`
-        try { return new WebSocket("ws://127.0.0.1:1/"); } catch (error) { return [WebSocket.OPEN, error.name]; }`, [1, 'NotSupportedError']],
-    'DGate poses neither as Cloudflare nor as Node.js': ['return [navigator.userAgent, typeof WebSocketPair, typeof process.versions.node, global === globalThis];', ['DGate', 'undefined', 'undefined', true]],
+    'DGate poses neither as Cloudflare nor as Node.js': ['return [navigator.userAgent, typeof process.versions.node, global === globalThis];', ['DGate', 'undefined', true]],
 };
 
 const programOf = (bodies) => `${IMPORTS}\nexport const cases = [${bodies.map((body) => `async () => {${body}\n}`).join(',\n')}];`;
