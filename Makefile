@@ -16,7 +16,7 @@ export DGATE_BIN ?= $(abspath $(BUILD))/bin
 .PHONY: all release fast dev run test e2e lint fuzz fuzz-targets soak soak-cluster test-cluster interop bench format clean help
 .PHONY: interop-packages interop-llama interop-collector test-kubernetes test-kubernetes-slow bench-kubernetes test-arm64 test-mixed install uninstall types deb image test-packages
 .PHONY: dist test-dist deps-acceptance deps-arm64 test-instructions deps-instructions
-.PHONY: test-slow sanitized test-sanitized test-sanitized-short test-mixed-older release-check
+.PHONY: test-slow sanitized test-sanitized test-sanitized-short test-mixed-older test-databases deps-databases release-check
 .PHONY: deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs docs
 
 all: release ## build the release into build/bin
@@ -39,7 +39,7 @@ sanitized:
 	@cmake --preset dev -B $(BUILD)/dev --log-level=WARNING >/dev/null
 	@cmake --build $(BUILD)/dev -j "$$(nproc)" --target dgate-server dgate-cli dgate-runtime
 
-deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs deps-acceptance deps-arm64 deps-instructions:
+deps-run deps-test deps-interop deps-databases deps-lint deps-bench deps-package deps-docs deps-acceptance deps-arm64 deps-instructions:
 	@tools/bootstrap $(@:deps-%=%)
 
 run: deps-run release ## install missing dependencies, build, and start the server with the example config
@@ -107,7 +107,10 @@ test-mixed-older: deps-test release ## the same for the release before it
 	@tools/released f6f50a2 >/dev/null
 	UPGRADE_FROM=f6f50a2 tools/test-e2e tests/mixed/upgrade.test.mjs tests/mixed/f6f50a2/*.test.mjs
 
-release-check: test-slow test-dist test-packages test-mixed-older test-sanitized soak soak-cluster test-kubernetes-slow interop-collector interop-llama interop-packages test-arm64 ## run the slow suites that CI leaves out (hours; needs root, Go and micromamba)
+release-check: test-slow test-databases test-dist test-packages test-mixed-older test-sanitized soak soak-cluster test-kubernetes-slow interop-collector interop-llama interop-packages test-arm64 ## run the slow suites that CI leaves out (hours; needs root, Go and micromamba)
+
+test-databases: deps-databases release ## run database clients in modules against PostgreSQL, Redis, MariaDB and OpenLDAP (needs npm)
+	tools/test-e2e tests/databases/*.test.mjs
 
 test-kubernetes: deps-test release ## run the Gateway API conformance suite and the chart's tests on a real API server (needs root, Go and micromamba)
 	tests/kubernetes/run

@@ -15,6 +15,7 @@ import * as changes from './scenarios/changes.mjs';
 import * as cluster from './scenarios/cluster.mjs';
 import * as browser from './scenarios/console.mjs';
 import * as crossings from './scenarios/crossings.mjs';
+import * as databases from './scenarios/databases.mjs';
 import * as dev from './scenarios/dev.mjs';
 import * as discovery from './scenarios/discovery.mjs';
 import * as distant from './scenarios/distant_upload.mjs';
@@ -45,7 +46,7 @@ import * as telemetry from './scenarios/telemetry.mjs';
 import * as tls from './scenarios/tls.mjs';
 import * as validation from './scenarios/validation.mjs';
 
-const groups = [production, proxy, policies, oauth, files, size, scale, manyWorkers, telemetry, tcp, tls, distant, overload, changes, listeners, discovery, balancing, kubernetes, kubernetesHosts, modules, programs, moduleWebSocket, llm, dev, kong, namespaces, heap, bounds, validation, matching, memory, crossings, cluster, browser];
+const groups = [production, proxy, policies, oauth, files, size, scale, manyWorkers, telemetry, tcp, tls, distant, overload, changes, listeners, discovery, balancing, kubernetes, kubernetesHosts, modules, programs, databases, moduleWebSocket, llm, dev, kong, namespaces, heap, bounds, validation, matching, memory, crossings, cluster, browser];
 const known = groups.flatMap((group) => group.names);
 const selected = (process.env.SCENARIO ?? '').split(',').filter((name) => name !== '');
 const unknown = selected.filter((name) => !known.includes(name));

@@ -55,6 +55,7 @@ export class RequestState implements AsyncContext {
 // a request, as the stores of AsyncLocalStorage are, belong here, in a derived context.
 export interface AsyncContext {
     readonly request: RequestState;
+    readonly keepsFetches?: boolean; // of a background timer: its fetches outlive the request
 }
 
 const SLOT_MASK = 0xffff; // the slot in a handle: src/script/script_vm.c
@@ -86,6 +87,16 @@ export function beginCall(handle: number, isTracked: boolean): void {
     context = rootOf(handle) ?? (roots[handle & SLOT_MASK] = new RequestState(handle, isTracked));
     current = entered = handle;
     visits++;
+}
+
+// Adds the state of a run that no call begins: a background.
+export function addRoot(handle: number): RequestState {
+    return (roots[handle & SLOT_MASK] = new RequestState(handle, true));
+}
+
+// The run that the VM entry began for.
+export function enteredRequest(): RequestState | undefined {
+    return rootOf(entered);
 }
 
 export function currentContext(): AsyncContext {

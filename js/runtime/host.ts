@@ -92,6 +92,16 @@ export const enum Outcome {
     Threw,
 }
 
+// src/script/host/host_socket.c has the same list.
+export const enum SocketCommand {
+    Pause,
+    Resume,
+    End,
+    Close,
+    KeepAlive,
+    NoKeepAlive,
+}
+
 export const enum Redirect {
     Follow,
     Error,
@@ -242,7 +252,7 @@ export interface Host {
     watchEvents(handle: number, members: string, only: string): void;
 
     // isAwaited: the runtime is told when the request ends before the timer fires.
-    timerStart(handle: number, ticket: number, ms: number, repeat: boolean, isAwaited: boolean): void;
+    timerStart(handle: number, ticket: number, ms: number, repeat: boolean, isAwaited: boolean, isOptional?: boolean): false | undefined; // false: no room for an optional one
     timerStop(handle: number, ticket: number): void;
     // Time stands still at that wall-clock time, for tools: timers wait for the tool to move it.
     clockStop(wallMs: number): void;
@@ -284,6 +294,19 @@ export interface Host {
     fetchWrite(handle: number, ticket: number, chunk: Uint8Array | undefined, writeTicket: number): boolean | undefined;
     // No effect once its response has come: then the stream of its body is cancelled.
     fetchCancel(handle: number, ticket: number): void;
+
+    // program is the number of one that has the module.
+    backgroundOpen(program: number, module: string): number; // its handle
+    backgroundMove(program: number, module: string, handle: number): void;
+    backgroundRunning(): string | undefined; // "PROGRAM MODULE" of the running module, if it has background timers
+    // These take the handle of a background. The ticket is settled whenever socketPoll() has an event.
+    socketConnect(handle: number, ticket: number, host: string, port: number): number; // its ID
+    socketPoll(handle: number, id: number): ArrayBuffer | string | number; // data, "CODE message", or another event
+    socketWrite(handle: number, id: number, data: Bytes): boolean | undefined; // false: wait; undefined: it has ended
+    socketCommand(handle: number, id: number, command: SocketCommand): boolean; // false: it has ended, like the next
+    socketStartTls(handle: number, id: number, settings: string, protocols: Uint8Array): boolean;
+    socketFacts(handle: number, id: number): string; // JSON
+    lookup(handle: number, ticket: number, name: string): string | undefined; // the addresses; undefined: wait
 
     // These also work after the response.
     routeOrigin(handle: number): string;

@@ -1,6 +1,7 @@
 // Module instance: a module's code and top-level variables, CommonJS inside. It belongs to one route,
 // or to all routes that share it (shared_instances.ts).
 
+import { Background } from "./background";
 import { builtinNamed, type MakeBuiltin } from "./builtins";
 import { makeConsole, type Console } from "./console";
 import { visitNumber } from "./current";
@@ -30,6 +31,7 @@ export interface Definition {
     readonly waits: boolean; // its top-level code has "await"
     readonly versionOf: string; // a module that others import by its name, in whose place it is; "": none
     readonly isShared: boolean; // its scope is the namespace
+    readonly hasBackground: boolean; // its timers outlive their request
 }
 
 // The program whose top-level code runs.
@@ -74,6 +76,8 @@ export class Instance {
     key = ""; // under which routes share it; "": it belongs to one route
     module: { exports: Record<string, unknown> } | undefined;
     isStarted = false; // its top-level code with "await" has succeeded
+    program = 0; // the number of one that uses it
+    #background: Background | undefined;
     #url = "";
     #wrapper: Wrapper | undefined;
     #entry = 0; // the VM entry in which its top-level code is on the stack
@@ -84,14 +88,22 @@ export class Instance {
         return this.#wrapper !== undefined;
     }
 
+    get background(): Background {
+        return (this.#background ??= new Background(this.definition.name, this.program));
+    }
+
+    // A program no longer uses it. next is one that does, if any.
+    leave(program: number, next: number | undefined): void {
+        if (next === undefined) removeSource(this.#url);
+        else if (program === this.program) this.program = next;
+        this.#background?.leave(program, next);
+    }
+
+    // With background timers, wrapper first takes the timer functions (wrap() in src/script/script_program.c).
     setCode(url: string, wrapper: Wrapper, mappings: string): void {
         addSource(url, { name: this.definition.name, mappings });
         this.#url = url;
-        this.#wrapper = wrapper;
-    }
-
-    drop(): void {
-        removeSource(this.#url);
+        this.#wrapper = this.definition.hasBackground ? (Reflect.apply(wrapper, undefined, this.background.timerFunctions()) as Wrapper) : wrapper;
     }
 
     #find(name: string): Instance | undefined {
@@ -119,7 +131,7 @@ export class Instance {
     require(name: string): unknown {
         const found = this.resolve(name);
         if (found instanceof Instance) return found.load();
-        if (found !== undefined) return found(this.definition.name);
+        if (found !== undefined) return found(this.definition.name, this);
         instanceHook.missing?.(name);
         const rule = this.key === "" ? "is not a module of this route" : "is not a static import, which a module with the scope namespace needs";
         throw new GatewayError(`"${name}" ${rule}`);

@@ -64,9 +64,11 @@ export class Program implements Loader {
         versionOf: string,
         isShared: boolean,
         options: string,
+        hasBackground: boolean,
     ): void {
         const isScript = flavour === "dgate2";
-        const instance = new Instance({ name, version, imports: JSON.parse(imports) as Import[], isScript, readsBody, waits, versionOf, isShared });
+        const instance = new Instance({ name, version, imports: JSON.parse(imports) as Import[], isScript, readsBody, waits, versionOf, isShared, hasBackground });
+        instance.program = this.number;
         instance.peers = this.#instances;
         this.#instances.push(instance);
         this.#options.push(options === "" ? undefined : parseOptions(options));
@@ -75,6 +77,7 @@ export class Program implements Loader {
     // Adopts shared instances, after the last add(). Returns 1 for each module that needs setCode(), else 0.
     bind(): number[] {
         if (this.#instances.some((i) => i.definition.isShared)) this.#instances = share(this.#instances, this.number);
+        for (const instance of this.#instances) if (instance.definition.hasBackground) instance.background.addTimersOf(this.number);
         return this.#instances.map((i) => Number(!i.hasCode));
     }
 
@@ -88,7 +91,7 @@ export class Program implements Loader {
     }
 
     drop(): void {
-        for (const instance of this.#instances) if (instance.key === "" || release(instance, this.number)) instance.drop();
+        for (const instance of this.#instances) instance.leave(this.number, instance.key === "" ? undefined : release(instance, this.number));
     }
 
     // Returns an object whose keys are the numbers of the programs that share its instances.

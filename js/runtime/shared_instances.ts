@@ -46,15 +46,15 @@ function withdraw(entry: Entry): void {
     if (current.get(entry.instance.key) === entry) current.delete(entry.instance.key);
 }
 
-// Returns true if no program uses the instance any more.
-export function release(instance: Instance, program: number): boolean {
+// Returns a program that still uses the instance, if any.
+export function release(instance: Instance, program: number): number | undefined {
     const entry = entries.get(instance);
-    if (entry === undefined) return true;
+    if (entry === undefined) return undefined;
     entry.users.delete(program);
-    if (entry.users.size > 0) return false;
+    if (entry.users.size > 0) return entry.users.values().next().value;
     withdraw(entry);
     entries.delete(instance);
-    return true;
+    return undefined;
 }
 
 // Makes later programs get new instances in place of these, and of those that import them. Returns the

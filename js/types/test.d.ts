@@ -206,6 +206,8 @@ declare module "dgate/test" {
         preserveHost?: boolean;
         /** The modules' moduleApi field, which selects their ctx. The default is "auto". */
         moduleApi?: "auto" | "dgate1" | "dgate2";
+        /** The modules' background field: their timers outlive a request. The default is false. */
+        background?: boolean;
         /** The routes that ctx.fetchRoute() reaches besides this one. The first match wins. */
         routes?: readonly Route[];
         /** Gives the route a service with this fake upstream. */

@@ -950,6 +950,155 @@ declare module "node:util" {
     export { default } from "util";
 }
 
+declare module "cloudflare:sockets" {
+    import type { SecureContextOptions } from "node:tls";
+    export interface SocketAddress {
+        hostname: string;
+        port: number;
+    }
+    export interface SocketOptions extends SecureContextOptions {
+        secureTransport?: "off" | "on" | "starttls";
+        allowHalfOpen?: boolean;
+    }
+    export interface Socket {
+        readonly readable: ReadableStream<Uint8Array>;
+        readonly writable: WritableStream<ArrayBuffer | ArrayBufferView | string>;
+        readonly opened: Promise<{ remoteAddress: string; localAddress: string }>;
+        readonly closed: Promise<void>;
+        readonly upgraded: boolean;
+        readonly secureTransport: "off" | "on" | "starttls";
+        close(): Promise<void>;
+        /** Returns the socket that replaces this one. Needs secureTransport "starttls". */
+        startTls(options?: SecureContextOptions & { expectedServerHostname?: string }): Socket;
+    }
+    /** Opens a TCP connection to a destination that allowedSockets of the namespace lists. */
+    export function connect(address: string | SocketAddress, options?: SocketOptions): Socket;
+}
+
+declare module "node:net" {
+    import type { EventEmitter } from "node:events";
+    type Done = (error?: Error | null) => void;
+    export interface ConnectOptions {
+        port: number;
+        host?: string;
+        timeout?: number;
+        keepAlive?: boolean;
+        allowHalfOpen?: boolean;
+    }
+    /** A Duplex of node:stream. Its listeners and callbacks run outside any request. */
+    export class Socket extends EventEmitter {
+        constructor(options?: Pick<ConnectOptions, "keepAlive" | "allowHalfOpen">);
+        readonly connecting: boolean;
+        readonly destroyed: boolean;
+        readonly readable: boolean;
+        readonly writable: boolean;
+        readonly readyState: "opening" | "open" | "readOnly" | "writeOnly" | "closed";
+        readonly bytesRead: number;
+        readonly bytesWritten: number;
+        readonly remoteAddress: string | undefined;
+        readonly remotePort: number | undefined;
+        readonly localAddress: string | undefined;
+        readonly localPort: number | undefined;
+        connect(options: ConnectOptions, listener?: () => void): this;
+        connect(port: number, host?: string, listener?: () => void): this;
+        write(data: string | Uint8Array, done?: Done): boolean;
+        write(data: string, encoding: string, done?: Done): boolean;
+        end(data?: string | Uint8Array, done?: Done): this;
+        read(size?: number): any;
+        pipe<T>(destination: T): T;
+        pause(): this;
+        resume(): this;
+        destroy(error?: Error): this;
+        setEncoding(encoding: string): this;
+        setTimeout(ms: number, listener?: () => void): this;
+        /** true exempts the socket from limits.module_socket_idle_ms. */
+        setKeepAlive(enable?: boolean, initialDelay?: number): this;
+        setNoDelay(noDelay?: boolean): this;
+        ref(): this;
+        unref(): this;
+        [Symbol.asyncIterator](): AsyncIterableIterator<any>;
+    }
+    export function connect(options: ConnectOptions, listener?: () => void): Socket;
+    export function connect(port: number, host?: string, listener?: () => void): Socket;
+    export const createConnection: typeof connect;
+    export function isIP(text: string): 0 | 4 | 6;
+    export function isIPv4(text: string): boolean;
+    export function isIPv6(text: string): boolean;
+    const all: typeof import("node:net");
+    export default all;
+}
+
+declare module "node:tls" {
+    import type { ConnectOptions, Socket } from "node:net";
+    type Pem = string | Uint8Array | (string | Uint8Array)[];
+    export interface SecureContextOptions {
+        ca?: Pem;
+        cert?: Pem;
+        key?: Pem;
+        crl?: Pem;
+        minVersion?: "TLSv1.2" | "TLSv1.3";
+        maxVersion?: "TLSv1.2" | "TLSv1.3";
+    }
+    export interface PeerCertificate {
+        subject: Record<string, string | string[] | undefined>;
+        issuer: Record<string, string | string[] | undefined>;
+        subjectaltname?: string;
+        valid_from: string;
+        valid_to: string;
+        fingerprint256: string;
+        serialNumber: string;
+        raw: Uint8Array;
+    }
+    export interface ConnectionOptions extends Partial<ConnectOptions>, SecureContextOptions {
+        /** A socket to upgrade, instead of host and port. */
+        socket?: Socket;
+        servername?: string;
+        rejectUnauthorized?: boolean;
+        checkServerIdentity?: (host: string, cert: PeerCertificate) => Error | undefined;
+        ALPNProtocols?: string[];
+        secureContext?: object;
+    }
+    export class TLSSocket extends Socket {
+        readonly encrypted: true;
+        readonly authorized: boolean;
+        readonly authorizationError: string | null;
+        readonly alpnProtocol: string | false | null;
+        getPeerCertificate(): PeerCertificate;
+        getProtocol(): string | null;
+        getCipher(): { name: string; standardName: string; version: string } | undefined;
+    }
+    export function connect(options: ConnectionOptions, listener?: () => void): TLSSocket;
+    export function connect(port: number, host?: string, options?: ConnectionOptions, listener?: () => void): TLSSocket;
+    export function createSecureContext(options?: SecureContextOptions): object;
+    export function checkServerIdentity(host: string, cert: PeerCertificate): Error | undefined;
+    const all: typeof import("node:tls");
+    export default all;
+}
+
+declare module "node:dns/promises" {
+    export interface LookupAddress {
+        address: string;
+        family: 4 | 6;
+    }
+    export function lookup(host: string, options: { family?: 0 | 4 | 6; all: true }): Promise<LookupAddress[]>;
+    export function lookup(host: string, options?: 0 | 4 | 6 | { family?: 0 | 4 | 6 }): Promise<LookupAddress>;
+    export function resolve4(host: string): Promise<string[]>;
+    export function resolve6(host: string): Promise<string[]>;
+    const all: typeof import("node:dns/promises");
+    export default all;
+}
+
+declare module "node:dns" {
+    type Found = (error: Error | null, address: string, family: 4 | 6) => void;
+    export function lookup(host: string, done: Found): void;
+    export function lookup(host: string, options: 0 | 4 | 6 | { family?: 0 | 4 | 6 }, done: Found): void;
+    export function resolve4(host: string, done: (error: Error | null, addresses: string[]) => void): void;
+    export const resolve6: typeof resolve4;
+    export const promises: typeof import("node:dns/promises");
+    const all: typeof import("node:dns");
+    export default all;
+}
+
 declare module "node:async_hooks" {
     export class AsyncLocalStorage<T> {
         constructor(options?: { name?: string; defaultValue?: T });

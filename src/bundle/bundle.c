@@ -67,10 +67,6 @@ static const char *const OTHER_NODE_MODULES[] = {
     "vm",
     "wasi",
     "worker_threads",
-    "dns",
-    "dns/promises",
-    "net",
-    "tls",
 };
 
 static const char *const SCRATCH_FILES[] = {"out.js",      "out.js.map", "out.css",

@@ -81,12 +81,19 @@ static bool parse_ports(struct str ports, struct rule *r)
            r->first_port > 0 && r->first_port <= r->last_port;
 }
 
+/* Returns the index after the last c, or 0. */
+static size_t after_last(struct str text, char c)
+{
+    size_t at = text.len;
+    while (at > 0 && text.p[at - 1] != c)
+        at--;
+    return at;
+}
+
 /* Returns what is wrong, or NULL. */
 static const char *parse(struct str text, struct rule *r)
 {
-    size_t port_at = text.len;
-    while (port_at > 0 && text.p[port_at - 1] != ':')
-        port_at--;
+    const size_t port_at = after_last(text, ':');
     if (port_at == 0)
         return "must be HOST:PORT, such as db.internal:5432 or 10.0.0.0/8:*";
     if (!parse_ports(str_skip(text, port_at), r))
@@ -104,20 +111,33 @@ enum err_code destination_check_rule(struct str rule, struct err *e)
     return why != NULL ? err_set(e, ERR_INVALID, "%s", why) : ERR_OK;
 }
 
+/* Returns the length of the namespace, whose name may contain colons; 0: there is none. */
+static size_t namespace_length(struct str rule)
+{
+    size_t at = after_last(rule, ':');
+    if (at < 2)
+        return 0;
+    const struct str rest = str_slice(rule, 0, at - 1);
+    at = str_ends(rest, STR("]")) ? after_last(rest, '[') : rest.len + 1;
+    at = at > 0 ? after_last(str_slice(rest, 0, at - 1), ':') : 0;
+    return at > 0 ? at - 1 : 0;
+}
+
 enum err_code destination_check_scoped_rule(struct str rule, struct err *e)
 {
-    const size_t colon = str_index(rule, ':', 0);
-    if (colon == 0 || colon == rule.len || str_index(rule, ':', colon + 1) == rule.len)
+    const size_t length = namespace_length(rule);
+    if (length == 0)
         return err_set(e, ERR_INVALID,
                        "must be NAMESPACE:HOST:PORT, such as shop:db.internal:5432");
-    return destination_check_rule(str_skip(rule, colon + 1), e);
+    return destination_check_rule(str_skip(rule, length + 1), e);
 }
 
 bool destination_is_allowed(struct str rule, const struct destination *d)
 {
     struct rule r = {0};
     const struct str host = without_root(d->host);
-    if (parse(rule, &r) != NULL || d->port < r.first_port || d->port > r.last_port)
+    if (parse(rule, &r) != NULL ||
+        (d->port != 0 && (d->port < r.first_port || d->port > r.last_port)))
         return false;
     switch (r.kind) {
     case NAME:
@@ -135,8 +155,8 @@ bool destination_is_allowed(struct str rule, const struct destination *d)
 
 bool destination_is_allowed_for(struct str scoped_rule, struct str ns, const struct destination *d)
 {
-    const size_t colon = str_index(scoped_rule, ':', 0);
+    const size_t colon = namespace_length(scoped_rule);
     const struct str owner = str_slice(scoped_rule, 0, colon);
-    return colon < scoped_rule.len && (str_eq(owner, ns) || str_eq(owner, STR("*"))) &&
+    return colon > 0 && (str_eq(owner, ns) || str_eq(owner, STR("*"))) &&
            destination_is_allowed(str_skip(scoped_rule, colon + 1), d);
 }

@@ -11,9 +11,13 @@
 
 enum { DESTINATION_HOST_MAX = 253, DESTINATION_RULE_MAX = 600 };
 
+/* The rules of "dgate dev" and of module tests. */
+#define DESTINATION_LOOPBACK_4 "127.0.0.0/8:*"
+#define DESTINATION_LOOPBACK_6 "[::1]:*"
+
 struct destination {
     struct str host; /* as the module wrote it: a name, or an address without brackets */
-    uint16_t port;
+    uint16_t port;   /* 0: any, for a lookup of the name */
     /* What host resolved to. NULL: unknown as yet, so that every range may contain it. */
     const struct ip_address *address;
 };

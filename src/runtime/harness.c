@@ -5,9 +5,11 @@
 
 #include "base/container.h"
 #include "base/time_units.h"
+#include "codec/destination.h"
 #include "common/change_setup.h"
 #include "common/http_setup.h"
 #include "common/script_setup.h"
+#include "common/socket_setup.h"
 #include "http/client/http_client.h"
 #include "io/loop.h"
 #include "io/resolver.h"
@@ -157,6 +159,26 @@ static void open_validator(struct harness *s, const struct config_limits *l)
         (void)fprintf(stderr, "dgate-runtime: %s\n", e.msg);
 }
 
+static const char *deny_socket(void *user, const struct tcp_client_target *target,
+                               const struct sockaddr *address)
+{
+    const struct harness *s = user;
+    char *loopback[] = {(char[]){DESTINATION_LOOPBACK_4}, (char[]){DESTINATION_LOOPBACK_6}};
+    const struct model_strings rules = {.v = loopback, .n = ARRAY_LEN(loopback)};
+    return socket_setup_deny_reason(s->config, &rules, target, address) != NULL
+               ? "the destination is neither loopback nor in proxy.allowed_sockets of --config"
+               : NULL;
+}
+
+/* A run for the admin API gets none, because it does not know the rules of the namespace. */
+static void open_sockets(struct harness *s, const struct fetch_options *fetch)
+{
+    struct tcp_client_options options = socket_setup_options(s->config, fetch);
+    options.deny_reason = deny_socket;
+    options.user = s;
+    s->sockets = server_mode_is_on() ? NULL : tcp_client_pool_create(s->loop, &options);
+}
+
 void harness_open(struct harness *s, const struct config *config)
 {
     open_validator(s, &config->limits);
@@ -173,6 +195,7 @@ void harness_open(struct harness *s, const struct config *config)
     const struct script_limits limits = script_setup_limits(&config->limits);
     struct fetch_options fetch = http_setup_fetch(config, s->resolver);
     fetch.deny_listeners = s->denied;
+    open_sockets(s, &fetch);
     const struct script_host host = {.user = s,
                                      .state = on_state,
                                      .state_sync = on_state_now,
@@ -184,6 +207,7 @@ void harness_open(struct harness *s, const struct config *config)
                                      .tool = s->tool != NULL ? on_tool : NULL,
                                      .log = on_log,
                                      .running = on_running,
+                                     .sockets = s->sockets,
                                      .fetch = &fetch};
     s->vm = script_vm_create(s->loop, &limits, &host, host_bindings_table());
     s->state.clock = script_vm_clock(s->vm);
@@ -192,6 +216,7 @@ void harness_open(struct harness *s, const struct config *config)
 void harness_close(struct harness *s)
 {
     script_vm_destroy(s->vm);
+    tcp_client_pool_destroy(s->sockets);
     http_client_destroy(s->client);
     resolver_destroy(s->resolver);
     memory_state_finish(&s->state);

@@ -29,8 +29,9 @@ struct harness {
     /* for JSON Schema; NULL if it failed to start (already reported) */
     struct compiler_client *validator;
     struct resolver *resolver;
-    struct http_client *client; /* for real upstreams */
-    uint64_t entries;           /* counts entries into and exits from JavaScript */
+    struct tcp_client_pool *sockets; /* NULL in server mode */
+    struct http_client *client;      /* for real upstreams */
+    uint64_t entries;                /* counts entries into and exits from JavaScript */
     /* Serves "dgate/tool". Set it before harness_open(). */
     void (*tool)(void *user, struct str args, script_state_done done, void *done_user);
     void *tool_user;

@@ -6,6 +6,11 @@
 #include "runtime/compiler_client.h"
 #include "sandbox/sandbox.h"
 
+bool server_mode_is_on(void)
+{
+    return getenv("DGATE_SANDBOX_DIR") != NULL;
+}
+
 enum err_code server_mode_enter(const struct config *c, struct err *e)
 {
     const char *dir = getenv("DGATE_SANDBOX_DIR");
@@ -25,7 +30,7 @@ enum err_code server_mode_enter(const struct config *c, struct err *e)
 void server_mode_note_withheld(const char *secret)
 {
     static const char why[] = "test requests get no stored secrets";
-    if (getenv("DGATE_SANDBOX_DIR") == NULL)
+    if (!server_mode_is_on())
         return;
     if (secret != NULL)
         (void)fprintf(stderr, "note: secret %s is withheld: %s\n", secret, why);

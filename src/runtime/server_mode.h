@@ -6,6 +6,8 @@
 #include "base/err.h"
 #include "config/config.h"
 
+bool server_mode_is_on(void);
+
 /* In server mode, starts the compiler processes and enters the sandbox. Call it before the first
  * compiler client or thread. After an error the caller must exit. */
 enum err_code server_mode_enter(const struct config *c, struct err *e)

@@ -19,6 +19,7 @@
 enum { PATH_BYTES_MAX = 4096 };
 
 struct sources {
+    bool has_background;
     struct compiler_client *compiler;
     char *cwd;
     char *root;
@@ -70,6 +71,13 @@ struct sources *sources_create(struct compiler_client *compiler, const char *roo
 void sources_set_api(struct sources *s, const char *api)
 {
     s->api = api;
+}
+
+void sources_set_background(struct sources *s, bool has_background)
+{
+    s->has_background = has_background;
+    for (size_t i = 0; i < s->files.n; i++)
+        s->files.v[i]->has_background = has_background;
 }
 
 void sources_confine(struct sources *s)
@@ -162,6 +170,7 @@ static const struct source *take_path(struct sources *s, char *path,
     f->path = path;
     f->name = relative(s->root, path);
     f->api = s->api;
+    f->has_background = s->has_background;
     f->text = buf_take(&text, &f->length);
     vec_push(&s->files, f);
     return f;
@@ -402,5 +411,6 @@ struct model_resource *sources_module(const struct source *file)
     r->module.payload = mem_strdup("");
     r->module.type = is_javascript(file->path) ? MODEL_MODULE_JAVASCRIPT : MODEL_MODULE_TYPESCRIPT;
     r->module.compiled = json_incref(file->compiled);
+    r->module.background = file->has_background;
     return r;
 }

@@ -12,13 +12,14 @@ struct compiler_client;
 struct sources;
 
 struct source {
-    char *path;       /* absolute, normalized */
-    char *name;       /* relative to the root: the module's name */
-    char *text;       /* the source */
-    size_t length;    /* of text */
-    const char *api;  /* target module API: a name from MODEL_MODULE_APIS */
-    bool is_separate; /* never joins the bundle of another file */
-    json_t *compiled; /* as in script/compiler/compiler.h; NULL until sources_load() */
+    char *path;          /* absolute, normalized */
+    char *name;          /* relative to the root: the module's name */
+    char *text;          /* the source */
+    size_t length;       /* of text */
+    const char *api;     /* target module API: a name from MODEL_MODULE_APIS */
+    bool is_separate;    /* never joins the bundle of another file */
+    bool has_background; /* the field "background" of its module */
+    json_t *compiled;    /* as in script/compiler/compiler.h; NULL until sources_load() */
 };
 
 struct source_list {
@@ -38,6 +39,9 @@ void sources_confine(struct sources *s);
 /* Sets the module API (a module's moduleApi field) for files that are read from now on. The default
  * is "auto". api must come from sources_api(). */
 void sources_set_api(struct sources *s, const char *api);
+
+/* Sets the field "background" for all files, also those that are read later. */
+void sources_set_background(struct sources *s, bool has_background);
 
 /* Returns the canonical name of a module API, ignoring case, or NULL if it is unknown. */
 const char *sources_api(const char *word);

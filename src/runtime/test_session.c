@@ -191,6 +191,7 @@ static json_t *make_route(struct test_session *s, const json_t *args, struct err
         return NULL;
     }
     sources_set_api(s->sources, api);
+    sources_set_background(s->sources, json_is_true(json_object_get(args, "background")));
     if (load_modules(s, json_object_get(args, "modules"), &list, &problems) &&
         add_options(s, args, &problems) &&
         selected_modules_load(&s->harness, s->sources, policies, &selected, &problems))

@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "base/now.h"
 #include "base/time_units.h"
+#include "script/script_background.h"
 #include "script/script_code.h"
 #include "script/script_program.h"
 #include "script/script_run.h"
@@ -131,6 +132,8 @@ static bool is_active(struct script_discard *d, uint64_t group)
         const struct script_program *p = program_of(n);
         if (p->discard.group != group)
             continue;
+        if (script_background_is_active(p))
+            return true;
         ilist_for_each (m, &p->runs) {
             const struct script_run *r = container_of(m, struct script_run, node);
             if (r->x != NULL ? !is_waiting(r) && !r->ended : !ilist_empty(&r->pending))

@@ -16,6 +16,7 @@
 #include "script/compiler/compiler.h"
 #include "script/jsc/jsvalue.h"
 #include "script/realm.h"
+#include "script/script_background.h"
 #include "script/script_code.h"
 #include "script/script_job.h"
 #include "script/script_run.h"
@@ -48,13 +49,14 @@ static JSValueRef imports_of(JSContextRef ctx, const json_t *compiled)
 }
 
 /* Evaluates the module's code as a function expression under url. The runtime library accounts for
- * the extra first line. */
-static JSValueRef wrap(JSContextRef ctx, struct str js, bool waits, struct str url,
-                       JSValueRef *exception)
+ * the extra first line. A module with background timers gets its own timer functions first. */
+static JSValueRef wrap(JSContextRef ctx, struct str js, bool waits, bool has_background,
+                       struct str url, JSValueRef *exception)
 {
+    const char *timers = has_background ? "(setTimeout, setInterval, setImmediate) => " : "";
     struct buf text;
     buf_init(&text, WRAPPED_MAX);
-    if (!buf_addf(&text, "(%sfunction (exports, require, module, console) {\n",
+    if (!buf_addf(&text, "%s(%sfunction (exports, require, module, console) {\n", timers,
                   waits ? "async " : "") ||
         !buf_add(&text, js) || !buf_addf(&text, "\n})")) {
         buf_finish(&text);
@@ -92,6 +94,7 @@ static bool add_module(struct script_program *p, struct vm_entry *e, const struc
         jsvalue_text(ctx, str_of(m->version_of)),
         JSValueMakeBoolean(ctx, u->is_shared),
         jsvalue_text(ctx, str_of(u->options)),
+        JSValueMakeBoolean(ctx, u->has_background),
     };
     return vm_entry_call(e, REALM_ADD_MODULE, ARRAY_LEN(argv), argv) != NULL;
 }
@@ -103,8 +106,9 @@ static bool add_code(struct script_program *p, struct vm_entry *e, const struct 
     char url[512];
     (void)snprintf(url, sizeof(url), "dgate:%llu/%s", (unsigned long long)p->number, m->name);
     e->exception = NULL;
-    const JSValueRef wrapper = wrap(ctx, json_text_member(m->compiled, "js"),
-                                    compiled_flag(m, "waits"), str_of(url), &e->exception);
+    const JSValueRef wrapper =
+        wrap(ctx, json_text_member(m->compiled, "js"), compiled_flag(m, "waits"),
+             p->modules[index].has_background, str_of(url), &e->exception);
     if (e->exception != NULL)
         return false;
     const JSValueRef argv[] = {
@@ -447,6 +451,7 @@ struct script_program *script_program_ref(struct script_program *p)
 static void leave_realm(struct script_program *p)
 {
     struct js_engine *engine = p->realm->engine;
+    script_background_end_all(p);
     heap_owner_drop(&p->root);
     p->object = NULL;
     script_start_give_way(p);
@@ -531,7 +536,9 @@ uint64_t script_program_fingerprint(const struct model_route *route,
         h = hash_bytes(h, m->payload != NULL ? str_of(m->payload)
                                              : json_text_member(m->compiled, "js"));
         h = hash_bytes(h, limits);
-        h = hash_bytes(h + (uint64_t)m->api + ((uint64_t)m->scope << 8), STR(""));
+        h = hash_bytes(h + (uint64_t)m->api + ((uint64_t)m->scope << 8) +
+                           ((uint64_t)m->background << 16),
+                       STR(""));
     }
     return hash_owner_set(h, str_of(route->ns));
 }

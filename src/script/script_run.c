@@ -16,6 +16,7 @@
 #include "http/client/http_client.h"
 #include "script/jsc/jsvalue.h"
 #include "script/jsc/mmap.h"
+#include "script/script_background.h"
 #include "script/script_finish.h"
 #include "script/script_handover.h"
 #include "script/script_job.h"
@@ -167,6 +168,12 @@ static void stop_detached(struct script_run *r, enum script_status status)
 static void stop(struct script_run *r, enum script_status status)
 {
     r->vm->limit_hits[limit_of(status)]++;
+    if (r->is_background) {
+        char *reason = limit_text(r, status);
+        script_background_stop(r, reason);
+        free(reason);
+        return;
+    }
     if (r->x == NULL || (r->finish != NULL && !r->calling && !r->is_cancel_queued)) {
         stop_detached(r, status);
         return;
@@ -196,7 +203,9 @@ bool script_run_is_repeatable(const struct script_run *r)
                           r->function == SCRIPT_REQUEST_HANDLER;
     const bool has_body = !r->x->request_body.streamed ||
                           (r->received.is_complete && r->received.copy.len == r->received.len);
-    return is_early && !r->has_effects && r->program->may_await && has_body;
+    /* A driver may have sent its query from the background, where no request is known. */
+    const bool may_have_sent = r->program->realm != NULL && r->program->realm->has_sockets;
+    return is_early && !r->has_effects && !may_have_sent && r->program->may_await && has_body;
 }
 
 void script_run_strand(struct script_run *r)
@@ -369,7 +378,7 @@ static void end_entry(struct vm_entry *e, struct script_run *r)
         stop_counts_add_stop(e->blamed);
     if (e->blamed != NULL && e->blamed != r)
         stop(e->blamed, stopped);
-    if (e->blamed != r && may_continue(r))
+    if (e->blamed != r && (r->is_background ? e->blamed != NULL : may_continue(r)))
         script_discard_damage(r->program);
     else if (e->blamed == r || !r->ended || r->status != SCRIPT_OK)
         stop(r, stopped);
@@ -494,6 +503,8 @@ void script_run_settle_now(struct script_run *r, double ticket, enum script_run_
     struct script_vm *vm = r->vm;
     struct realm *realm = r->program->realm;
     struct vm_entry e;
+    if (r->is_background)
+        script_background_resume(r);
     script_timing_resume(r);
     script_values_resume(r);
     vm_entry_begin_run(&e, r);

@@ -18,6 +18,7 @@
 #include "script/jsc/process_memory.h"
 #include "script/realm.h"
 #include "script/realm_eviction.h"
+#include "script/script_background.h"
 #include "script/script_job.h"
 #include "script/script_pending.h"
 #include "script/script_program.h"
@@ -239,6 +240,7 @@ void script_vm_destroy(struct script_vm *vm)
     assert(vm->entry == NULL);
     script_wait_until_drop_all(vm);
     script_discard_finish(vm);
+    script_background_finish(vm);
     loop_unschedule(&vm->deferred);
     timeout_finish(&vm->housekeeping);
     fetch_pool_destroy(vm->fetches);

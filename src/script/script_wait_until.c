@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "script/realm.h"
+#include "script/script_background.h"
 #include "script/script_program.h"
 #include "script/script_vm.h"
 
@@ -129,7 +130,7 @@ void script_wait_until_sweep(struct script_vm *vm)
         if ((r->unsettled <= 0 || r->is_dropped) && !script_run_defer_end(r))
             destroy(r);
     }
-    if (ilist_empty(&vm->detached) && vm->on_idle != NULL) {
+    if (ilist_empty(&vm->detached) && vm->on_idle != NULL && !script_background_delays_exit(vm)) {
         void (*on_idle)(void *user) = vm->on_idle;
         vm->on_idle = NULL;
         on_idle(vm->idle_user);

@@ -1,8 +1,8 @@
 // The modules of the combination test. None changes a body. next() is the same file on another route.
 import { NUMBERED, SERVICES } from './slots.mjs';
 
-export const prelude = (upstream) => `
-    const UPSTREAM = "${upstream}";
+export const prelude = (upstream, echoPort) => `
+    const UPSTREAM = "${upstream}", ECHO_PORT = ${echoPort};
     const nap = () => new Promise((done) => setTimeout(done, Math.random() * 30));
     const next = (path) => {
         const n = /^.r(\\d+)/.exec(path)?.[1];
@@ -123,6 +123,22 @@ export const FILTERS = {
         const seen = new WeakSet();
         export function requestModifier(c) { seen.add(c); }
         export function responseModifier(c) { c.upstream().headers.set("x-shared", String(seen.has(c))); }`,
+    // Its scope is the namespace, and it has background timers. All requests pipeline over one connection.
+    socket: `import net from "node:net";
+        let socket, rest = "";
+        const waiting = [];
+        const open = () => net.connect(ECHO_PORT, "127.0.0.1").on("data", (chunk) => {
+            const lines = (rest + chunk).split("\\n");
+            rest = lines.pop();
+            for (const line of lines) waiting.shift()(line);
+        });
+        export async function requestModifier(c) {
+            const id = String(Math.random());
+            await nap();
+            const echoed = await new Promise((done) => waiting.push(done) && (socket ??= open()).write(id + "\\n"));
+            if (echoed !== id) throw new Error("the result of another request");
+            c.response().headers.set("x-echoed", "1");
+        }`,
     rejectSometimes: `const refuse = (c) => (Math.random() < 0.1 ? c.reject(409, "planned", "planned") : undefined);
         export const requestModifier = refuse, responseModifier = refuse, errorHandler = refuse;`,
     throwSometimes: `const fail = () => { if (Math.random() < 0.1) throw new Error("planned"); };

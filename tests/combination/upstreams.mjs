@@ -51,6 +51,7 @@ export class Upstreams {
         this.unix = `unix:${this.socket}`;
         await once(http1('unix').listen(this.socket), 'listening');
         this.tcp = `tcp://${HOST}:${await listen(net.createServer({ allowHalfOpen: true }, (socket) => this.#echo(socket)))}`;
+        this.echoPort = await listen(net.createServer((socket) => socket.on('error', ignore).pipe(socket)));
         const deadPort = await listen(net.createServer((socket) => socket.resetAndDestroy()));
         this.dead = `http://${HOST}:${deadPort}`;
         this.collector = `http://${HOST}:${await listen(http.createServer((req, res) => req.on('error', ignore).resume().on('end', () => res.end())))}`;

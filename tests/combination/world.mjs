@@ -75,6 +75,7 @@ export class World {
                 client_transport: { dns_server: upstreams.dns },
                 static_dirs: [`*:${this.files}`],
                 geoip_file: this.geoip,
+                allowed_sockets: [`default:127.0.0.1:${upstreams.echoPort}`],
                 unix_sockets: [`*:${upstreams.socket}`],
                 access_log: 'json',
                 access_log_file: this.accessLog,
@@ -216,7 +217,7 @@ export class World {
 
     // The comment makes it a new version.
     putModule(r, name, source = MODULES[name], fields = {}) {
-        return this.put(`module/${name}`, { moduleType: 'javascript', scope: name === 'shared' ? 'namespace' : r.pick(['route', 'namespace']), payloadRaw: `${prelude(this.upstreams.http)}\n${source}\n// ${r.below(1e9)}`, ...fields });
+        return this.put(`module/${name}`, { moduleType: 'javascript', background: name === 'socket' || r.odds(0.2), scope: name === 'shared' || name === 'socket' ? 'namespace' : r.pick(['route', 'namespace']), payloadRaw: `${prelude(this.upstreams.http, this.upstreams.echoPort)}\n${source}\n// ${r.below(1e9)}`, ...fields });
     }
 
     putNamespace(policies = {}, modules = []) {

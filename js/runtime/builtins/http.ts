@@ -9,7 +9,7 @@ import { addMissing, Headers, type HeadersInit } from "../fields";
 import { dropOverriddenSpellings } from "../header_spellings";
 import { host, Redirect, type Bytes } from "../host";
 import { once } from "../once";
-import { ClientSignal, isLate, lateResult } from "../request_end";
+import { ClientSignal, isLate, keepUntilSettled, lateResult } from "../request_end";
 import { extract, ownerOf, sourceOf, takeContent, type Content } from "../web/body";
 import { givenSignal, isRequest, requestIn, requireDuplex, requireMethod, requireRedirect, requireSignal, type Request, type Signal } from "../web/request";
 import { ofAnswer, setWebSocket, type Answer, type Response } from "../web/response";
@@ -126,7 +126,7 @@ function start(call: Call, body: Bytes | undefined, upload?: Upload): Promise<Re
         head += `\n${name}\n${value}`;
         if (name === "upgrade" && value.toLowerCase() === "websocket" && call.method === "GET" && !isRoute) webSocketId = nextTicket();
     });
-    return new Promise((resolve, reject) => {
+    const response = new Promise<Response>((resolve, reject) => {
         let abortBody: ((reason: unknown) => void) | undefined;
         const onAbort = () => {
             signal?.removeEventListener("abort", onAbort);
@@ -172,6 +172,9 @@ function start(call: Call, body: Bytes | undefined, upload?: Upload): Promise<Re
             abortBody?.(error);
         });
     });
+    if (currentContext().keepsFetches !== true) return response;
+    keepUntilSettled(handle, response);
+    return response.then(); // a rejection that the module ignores is still reported
 }
 
 export function throwIfAborted(signal: Signal | null): void {

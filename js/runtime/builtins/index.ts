@@ -1,5 +1,6 @@
 // The modules that import finds without a route's help. Each is made for the module that imports it.
 
+import type { Background } from "../background";
 import { completeConsole, makeConsole } from "../console";
 import { UNSUPPORTED } from "../../shared/builtin_names";
 import { addLazily, loadNode } from "../node/library";
@@ -15,7 +16,7 @@ import { tool } from "./tool";
 
 declare function require(name: string): unknown;
 
-export type MakeBuiltin = (module: string) => object;
+export type MakeBuiltin = (module: string, instance: { readonly background: Background }) => object;
 
 // An ES module whose default export is itself.
 function esModule(members: object): object {
@@ -23,6 +24,12 @@ function esModule(members: object): object {
     Object.defineProperty(out, "__esModule", { value: true });
     Object.defineProperty(out, "default", { value: out });
     return Object.freeze(out);
+}
+
+// A module whose sockets or lookups belong to the importing instance.
+function perInstance(load: () => (background: Background) => object): MakeBuiltin {
+    const make = (background: Background): object => esModule({ ...background.builtin(load()) });
+    return (_module, instance) => instance.background.builtin(make);
 }
 
 const httpModule = once(() => esModule(http));
@@ -68,6 +75,11 @@ const builtins: Record<string, MakeBuiltin | undefined> = {
         )),
     async_hooks: once(() => esModule({ ...(require("../node/async_hooks") as typeof import("../node/async_hooks")) })),
     crypto: () => (require("../node/crypto") as typeof import("../node/crypto")).cryptoModule,
+    dns: perInstance(() => (require("../node/dns") as typeof import("../node/dns")).makeDns),
+    "dns/promises": perInstance(() => (require("../node/dns") as typeof import("../node/dns")).makeDnsPromises),
+    net: perInstance(() => (require("../node/net") as typeof import("../node/net")).makeNet),
+    tls: perInstance(() => (require("../node/tls") as typeof import("../node/tls")).makeTls),
+    "cloudflare:sockets": perInstance(() => (require("../sockets/cloudflare") as typeof import("../sockets/cloudflare")).makeSockets),
     events: () => (require("../node/events") as typeof import("../node/events")).eventsModule,
     process: () => (globalThis as unknown as { process: object }).process,
     stream: () => nodeStream().streamModule,

@@ -1,6 +1,6 @@
 // AbortController and AbortSignal (DOM standard, section 3).
 
-import { timers } from "../timers";
+import { startTimer } from "../timers";
 import { domException } from "./dom_exception";
 import { EventTarget, fire } from "./events";
 import type { Signal } from "./request";
@@ -40,7 +40,7 @@ export class AbortSignal extends EventTarget {
         if (args.length === 0 || !(ms >= 0 && ms <= LONGEST_MS))
             throw new TypeError("AbortSignal.timeout() takes a number of milliseconds");
         const signal = new AbortSignal(permit);
-        timers.setTimeout(() => signal.#abort(domException("TimeoutError", "the operation timed out")), ms);
+        startTimer("setTimeout", () => signal.#abort(domException("TimeoutError", "the operation timed out")), ms);
         return signal;
     }
 

@@ -4,6 +4,7 @@ modules:
   - name: hello
     payloadFile: hello.ts
     scope: namespace # one instance for all routes
+    background: true # timers outlive their request, as connection pools need
 routes:
   - name: hello
     paths: ["/hello/{name}"]

@@ -4,6 +4,7 @@ modules:
   - name: app
     payloadFile: app.ts
     scope: namespace # one instance for all routes
+    background: true # timers outlive their request, as connection pools need
 routes:
   - name: app
     paths: ["/hello/**"]

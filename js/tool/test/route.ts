@@ -30,6 +30,7 @@ export interface RouteOptions {
     path?: string;
     paths?: string[];
     moduleApi?: string;
+    background?: boolean;
     routes?: Route[];
     upstream?: Answers | Fake;
     service?: { urls?: string[]; [field: string]: unknown };
@@ -258,6 +259,7 @@ export class Route {
     readonly #options: (object | null)[];
     readonly #targets: Route[];
     readonly #api: string;
+    readonly #background: boolean;
     readonly #fields: Record<string, unknown>;
     readonly #service: object | null;
     readonly #services: object[];
@@ -265,13 +267,14 @@ export class Route {
     #made: { turn: Turn; id: Promise<number> } | undefined;
 
     constructor(modules: unknown, options: RouteOptions) {
-        const { path, moduleApi = "auto", routes = [], upstream: answers, service, services, ...fields } = options;
+        const { path, moduleApi = "auto", background, routes = [], upstream: answers, service, services, ...fields } = options;
         const entries: unknown[] = Array.isArray(modules) ? modules : [modules];
         this.#modules = entries.map((entry) => moduleName(isEntry(entry) ? entry.module : entry));
         this.#options = entries.map(optionsOf);
         if (!Array.isArray(routes) || !routes.every((r) => r instanceof Route)) throw new TypeError("routes must be a list of results of route()");
         this.#targets = routes;
         this.#api = String(moduleApi);
+        this.#background = background === true;
         this.#fields = SELECTED_MODULES.reduce(withModuleNames, path === undefined ? fields : { paths: [path], ...fields });
         this.#services = Object.entries(services ?? {}).map(([name, given]) => ({ urls: [`http://${name}.test`], ...given, name }));
         const hasService = service !== undefined || (answers !== undefined && services === undefined);
@@ -293,6 +296,7 @@ export class Route {
             options: this.#options,
             targets,
             api: this.#api,
+            background: this.#background,
             route: this.#fields,
             service: this.#service,
             services: this.#services,

@@ -44,7 +44,7 @@ export type ToolEvent = UpstreamEvent | ResponseEvent | MessageEvent | CloseEven
 
 // src/runtime/test_session.c answers these.
 export type Question =
-    | { op: "route"; modules: string[]; options: (object | null)[]; targets: number[]; api: string; route: object; service: object | null; services: object[] }
+    | { op: "route"; modules: string[]; options: (object | null)[]; targets: number[]; api: string; background: boolean; route: object; service: object | null; services: object[] }
     | {
           op: "request";
           route: number;

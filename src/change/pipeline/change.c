@@ -35,6 +35,7 @@
 #include "change/pipeline/store_shares.h"
 #include "change/proposal.h"
 #include "change/validate/change_allowed_hosts.h"
+#include "change/validate/change_allowed_sockets.h"
 #include "change/validate/change_backends.h"
 #include "change/validate/change_certificates.h"
 #include "change/validate/change_check.h"
@@ -380,6 +381,7 @@ static void check_hosts(struct change *c)
     change_directories_check(&request, c->sink->options.directories);
     change_countries_check(&request, c->sink->options.has_geoip_file);
     change_allowed_hosts_check(&request);
+    change_allowed_sockets_check(&request);
     if (c->result.error.code == ERR_OK)
         change_hosts_check(&request);
     if (c->result.error.code == ERR_OK)

@@ -6,8 +6,8 @@
 const struct crd_spec_part crd_spec_module = {
     .name = "spec",
     .kind = MODEL_MODULE,
-    .fields =
-        (const char *const[]){"moduleType", "moduleApi", "scope", "limits", "schedules", NULL},
+    .fields = (const char *const[]){"moduleType", "moduleApi", "scope", "background", "limits",
+                                    "schedules", NULL},
     .doc = "a TypeScript or JavaScript module, which ExtensionRef filters attach to rules, and the "
            "annotation dgate.io/modules to Ingresses",
 };

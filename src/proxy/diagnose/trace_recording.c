@@ -376,7 +376,7 @@ static void on_fetch_end(void *user, void *call, uint16_t status, struct str err
     struct trace_recording_step *s = call;
     if (t == NULL)
         return;
-    s->outcome = status != 0 ? "responded" : "failed";
+    s->outcome = status != 0 ? "responded" : error.len > 0 ? "failed" : "connected";
     s->status = status;
     s->detail = keep_url(r, t, error);
     s->end_ns = now_mono_ns();

@@ -122,6 +122,7 @@ static void check_load(struct check *c, const struct source *file)
     if (file->compiled == NULL || is_test(file))
         return;
     struct model_resource *module = sources_module(file);
+    module->module.background = true; /* the field is unknown here, so timers prove nothing */
     json_t *environment = environment_of(c->config);
     json_t *problem = trial_load_run(c->config, environment, &module->module);
     const char *origin = json_string_value(json_object_get(problem, "file"));

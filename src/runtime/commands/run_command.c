@@ -12,13 +12,15 @@
 #include "runtime/harness_route.h"
 #include "runtime/request_options.h"
 
-enum { UPSTREAM = REQUEST_OPTIONS_COUNT, CONFIG, MODULE_API, ROOT, DENY, OPTION_HELP };
+enum { UPSTREAM = REQUEST_OPTIONS_COUNT, CONFIG, MODULE_API, BACKGROUND, ROOT, DENY, OPTION_HELP };
 static const struct usage_option OPTIONS[] = {
     REQUEST_OPTIONS_TABLE,
     {"--upstream", "-u", "URL", "upstream URL to which the route forwards"},
     {"--config", "-c", "FILE",
      "configuration file with the limits to apply (default: built-in limits)"},
     {"--module-api", NULL, SOURCES_APIS, "module API, as in the moduleApi field of a module"},
+    {"--background", NULL, NULL,
+     "allow background timers, as the background field of a module does"},
     {"--root", NULL, "FOLDER",
      "restrict imports to files below FOLDER, and never bundle (default: no restriction)"},
     {"--deny", NULL, "ADDRESS:PORT", "block connections to this local listener; repeatable"},
@@ -42,6 +44,7 @@ struct run {
     const char *upstream;
     const char *config_file;
     const char *api;
+    bool has_background;
     const char *root; /* NULL: none */
     struct deny_list denied;
     struct config *config;
@@ -136,6 +139,7 @@ static bool load(struct run *r)
                                 (size_t)r->config->limits.module_source_max,
                                 (size_t)r->config->limits.module_compiled_max);
     sources_set_api(r->sources, r->api);
+    sources_set_background(r->sources, r->has_background);
     if (r->root != NULL)
         sources_confine(r->sources);
     /* All files are read first, so that none joins the bundle of another. */
@@ -185,6 +189,8 @@ static bool take_option(struct run *r, int option)
         r->upstream = r->arguments.value;
     else if (option == CONFIG)
         r->config_file = r->arguments.value;
+    else if (option == BACKGROUND)
+        r->has_background = true;
     else if (option == ROOT)
         r->root = r->arguments.value;
     else if (option == DENY)

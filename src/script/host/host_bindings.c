@@ -22,6 +22,7 @@ static const struct host_function *const GROUPS[] = {
     host_forwarding_functions,  host_quota_functions,         host_log_fields_functions,
     host_trial_functions,       host_reject_functions,        host_caches_functions,
     host_html_functions,        host_cipher_stream_functions, host_dynamic_functions,
+    host_background_functions,  host_socket_functions,        host_lookup_functions,
     host_websocket_functions,
 };
 

@@ -372,7 +372,9 @@ static JSValueRef fetch(JSContextRef ctx, JSObjectRef function, JSObjectRef this
     if (r->fetch_count >= max) {
         script_run_limit_exceeded(r, SCRIPT_LIMIT_FETCHES);
         return jsvalue_throw(ctx, exception,
-                             "a request may call fetch() at most %u times (limit fetches)", max);
+                             "%s may call fetch() at most %u times%s (limit fetches)",
+                             r->is_background ? "the background of a module" : "a request", max,
+                             r->is_background ? " per second" : "");
     }
     struct host_fetch *h = mem_alloc(sizeof(*h));
     h->pending.kind = &kind;

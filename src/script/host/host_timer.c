@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "script/host/host_groups.h"
 #include "script/jsc/jsvalue.h"
+#include "script/script_background.h"
 #include "script/script_module.h"
 #include "script/script_pending.h"
 #include "script/script_vm.h"
@@ -58,9 +59,16 @@ static void drop(struct script_pending *p)
     destroy(container_of(p, struct host_timer, pending));
 }
 
-static const struct script_pending_kind kind = {.drop = drop};
+static bool is_busy(struct script_pending *p, uint64_t deadline_ms)
+{
+    const struct host_timer *t = container_of(p, struct host_timer, pending);
+    return t->interval_ms == 0 && timeout_is_set(&t->timeout) && t->timeout.due_ms < deadline_ms;
+}
 
-/* timerStart(handle, ticket, ms, repeat, isAwaited) */
+static const struct script_pending_kind kind = {.drop = drop, .is_busy = is_busy};
+
+/* timerStart(handle, ticket, ms, repeat, isAwaited, isOptional). An optional timer gets only half of
+ * a background's limit, and returns false beyond that. */
 static JSValueRef start(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                         const JSValueRef argv[], JSValueRef *exception)
 {
@@ -69,11 +77,16 @@ static JSValueRef start(JSContextRef ctx, JSObjectRef function, JSObjectRef this
     struct script_run *r = host_run_or_detached(ctx, argc, argv, exception);
     if (r == NULL)
         return JSValueMakeUndefined(ctx);
-    const uint32_t max = r->module->limits.timers;
+    const uint32_t max =
+        r->module->limits.timers * (r->is_background ? SCRIPT_BACKGROUND_TIMER_FACTOR : 1);
+    if (r->timer_count >= max / 2 && host_flag(ctx, argc, argv, 5)) {
+        script_run_limit_exceeded(r, SCRIPT_LIMIT_TIMERS);
+        return JSValueMakeBoolean(ctx, false);
+    }
     if (r->timer_count >= max) {
         script_run_limit_exceeded(r, SCRIPT_LIMIT_TIMERS);
-        return jsvalue_throw(ctx, exception,
-                             "a request may have at most %u active timers (limit timers)", max);
+        return jsvalue_throw(ctx, exception, "%s may have at most %u active timers (limit timers)",
+                             r->is_background ? "the background of a module" : "a request", max);
     }
     const uint64_t ms = (uint64_t)host_number(ctx, argc, argv, 2);
     struct host_timer *t = mem_alloc(sizeof(*t));
@@ -105,8 +118,10 @@ static JSValueRef stop(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
     const double ticket = host_number(ctx, argc, argv, 1);
     ilist_for_each_safe (n, next, &r->pending) {
         struct host_timer *t = container_of(n, struct host_timer, pending.node);
-        if (t->pending.kind == &kind && !(t->ticket < ticket) && !(t->ticket > ticket))
+        if (t->pending.kind == &kind && !(t->ticket < ticket) && !(t->ticket > ticket)) {
             destroy(t);
+            break;
+        }
     }
     return JSValueMakeUndefined(ctx);
 }

@@ -360,7 +360,8 @@ static struct init_node init_node_of(struct control *c)
                               .node_id = c->shared == NULL ? c->local.name : NULL,
                               .bootstraps =
                                   c->cluster != NULL && cluster_is_bootstrap_node(c->cluster),
-                              .is_stopping = &c->stopping};
+                              .is_stopping = &c->stopping,
+                              .launch = c->launch};
 }
 
 static void defer_init(struct control *c, const struct err *cause)

@@ -9,6 +9,7 @@
 #include "change/kv/system_entries.h"
 #include "codec/json/json.h"
 #include "codec/json/json_hash.h"
+#include "server/closed_ports.h"
 
 struct init_run {
     struct init_node node;
@@ -63,12 +64,19 @@ static void on_recorded(void *user, const struct engine_result *result)
     finish(user, NULL);
 }
 
-static void record_hash(struct init_run *s)
+static json_t *record_of(const struct init_run *s)
 {
-    json_t *value = json_pack("{s:s}", "hash", s->file);
+    const struct launch *l = s->node.launch;
+    return json_pack("{s:s, s:o*}", "hash", s->file, "ports",
+                     l != NULL ? closed_ports_list(l) : NULL);
+}
+
+static void write_record(struct init_run *s, engine_done_fn done)
+{
+    json_t *value = record_of(s);
     const struct system_entries_write w = {
         .kind = SYSTEM_ENTRIES_INIT_HASH, .name = str_of(s->node.node_id), .value = value};
-    system_entries_write(s->node.engine, s->node.store, &w, on_recorded, s);
+    system_entries_write(s->node.engine, s->node.store, &w, done, s);
     json_decref(value);
 }
 
@@ -78,7 +86,7 @@ static void on_applied(void *user, const struct err *e)
     if (e != NULL || *s->node.is_stopping)
         finish(s, e);
     else
-        record_hash(s);
+        write_record(s, on_recorded);
 }
 
 static void on_only_recorded(void *user, const struct err *e)
@@ -118,6 +126,10 @@ void init_node_apply(const struct init_node *node, init_resources_done done, voi
     hash_file(node->config, s->file);
     const struct str hash = json_text_str(json_object_get(last, "hash"));
     if (str_eq(hash, str_of(s->file))) {
+        json_t *record = record_of(s);
+        if (!json_equal(record, last)) /* the start must not wait for a quorum */
+            write_record(s, NULL);
+        json_decref(record);
         run(s, true, on_only_recorded);
     } else if (joins) {
         if (json_object_size(node->config->init_resources) > 0) {

@@ -1,21 +1,24 @@
 /* Initial resources in a cluster: the first node that starts with a changed proxy.init_resources
  * applies it. Each node records a hash of its last file, so a restart with an old file reverts
- * nothing. A joining node adopts the cluster's state. */
+ * nothing. A joining node adopts the cluster's state. The same record tells the other nodes
+ * which ports this one closes to sockets (server/closed_ports.h). */
 #ifndef SERVER_INIT_INIT_NODE_H
 #define SERVER_INIT_INIT_NODE_H
 
 #include "server/init/init_resources.h"
 
 struct engine;
+struct launch;
 
 struct init_node {
     struct change_sink *sink; /* borrowed until done is called, like all pointers here */
     struct store *store;
     struct engine *engine;
     const struct config *config;
-    const char *node_id;     /* NULL: the server is standalone */
-    bool bootstraps;         /* this node may be bootstrapping the cluster */
-    const bool *is_stopping; /* when true, the engine may be gone */
+    const char *node_id;         /* NULL: the server is standalone */
+    bool bootstraps;             /* this node may be bootstrapping the cluster */
+    const bool *is_stopping;     /* when true, the engine may be gone */
+    const struct launch *launch; /* for the closed ports; NULL: none are recorded */
 };
 
 /* Like init_resources_apply(), for a cluster node too. */

@@ -7,6 +7,7 @@
 
 #include "acme/acme.h"
 #include "base/mem.h"
+#include "codec/destination.h"
 #include "config/server_socket.h"
 #include "model/model_listener.h"
 
@@ -101,6 +102,8 @@ void dev_mode_apply(struct config *c)
         return;
     listen_on_loopback(c);
     log_to_owner(c);
+    vec_push(&c->proxy.allowed_sockets, mem_strdup("*:" DESTINATION_LOOPBACK_4));
+    vec_push(&c->proxy.allowed_sockets, mem_strdup("*:" DESTINATION_LOOPBACK_6));
     c->storage = CONFIG_STORAGE_MEMORY;
     c->cluster.enabled = false;
     c->kubernetes.enabled = false;

@@ -27,6 +27,7 @@
 #include "common/http_setup.h"
 #include "http/client/http_client.h"
 #include "http/server/http_server.h"
+#include "http/tcp/tcp_client.h"
 #include "http/tcp/tcp_server.h"
 #include "io/descriptors.h"
 #include "io/line_writer.h"
@@ -516,6 +517,7 @@ static void finish(struct worker *w)
     cluster_rates_destroy(w->rates);
     catalog_destroy(w->catalog);
     script_vm_destroy(w->vm);
+    tcp_client_pool_destroy(w->sockets);
     line_writer_destroy(w->access_log); /* a line may wait for requestFinished */
     spill_file_destroy(w->spill);
     body_budget_destroy(w->bodies);

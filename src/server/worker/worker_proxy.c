@@ -16,6 +16,7 @@
 #include "proxy/pipeline/proxy.h"
 #include "server/worker/replica.h"
 #include "server/worker/worker_internal.h"
+#include "server/worker/worker_sockets.h"
 #include "store/store.h"
 #include "telemetry/trace_export.h"
 
@@ -145,6 +146,8 @@ void worker_proxy_open(struct worker *w)
                                       .policies = &policy_table,
                                       .client = w->client,
                                       .node = w->node,
+                                      .on_namespace = worker_sockets_recheck,
+                                      .user = w,
                                       .worker = w->index,
                                       .workers = w->launch->workers};
     w->catalog = catalog_create(w->vm, &catalog);

@@ -20,6 +20,7 @@
 #include "server/worker/replica.h"
 #include "server/worker/scheduled_runs.h"
 #include "server/worker/worker_internal.h"
+#include "server/worker/worker_sockets.h"
 
 static void script_log(void *user, const struct script_call_site *from,
                        const struct script_line *line)
@@ -197,6 +198,7 @@ void worker_scripts_open(struct worker *w)
     w->fetch.descriptors = w->descriptors;
     struct fetch_options fetch = w->fetch;
     fetch.deny_listeners = &w->guard.admin;
+    worker_sockets_open(w, &fetch);
     struct script_host host = {.user = w,
                                .environment = &w->launch->config->proxy.module_env,
                                .state = script_state,
@@ -219,6 +221,7 @@ void worker_scripts_open(struct worker *w)
                                .fetch_shed = script_fetch_shed,
                                .export_fault = script_export_fault,
                                .is_fair = true,
+                               .sockets = w->sockets,
                                .bodies = w->bodies,
                                .body_wait_ms = (uint64_t)w->launch->config->limits.body_wait_ms,
                                .fetch = &fetch};

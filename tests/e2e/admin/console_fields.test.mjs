@@ -135,6 +135,7 @@ const samples = () => [
     [/^when\.(?!clients)/, { sample: 'yes' }],
     [/^certFrom/, 'secure'],
     [/^trustedProxies/, ['10.2.0.0/16']],
+    [/^allowedSockets/, ['db.example:5432']],
     [/Countries$/, ['DE']],
     [/^retryMethods/, ['POST']],
     [/quota\.limitBy/, 'group'],

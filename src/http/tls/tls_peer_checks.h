@@ -1,0 +1,29 @@
+/* Peer checks: adjusts how a client connection verifies its server, and reports the result in the
+ * terms of Node.js. */
+#ifndef HTTP_TLS_TLS_PEER_CHECKS_H
+#define HTTP_TLS_TLS_PEER_CHECKS_H
+
+#include <jansson.h>
+
+#include "base/str.h"
+
+struct tls;
+
+struct tls_peer_checks {
+    bool allows_unverified; /* the handshake succeeds even if the verification fails */
+    bool skips_name;        /* only the chain is verified */
+    bool needs_tls13;
+    bool forbids_tls13;
+    struct str protocols; /* to offer, in the wire format of ALPN; may be empty */
+};
+
+/* Call it between tls_connect() with verification and the handshake. */
+void tls_peer_checks_apply(struct tls *t, const struct tls_peer_checks *checks);
+
+/* Returns the code of a failed verification, such as "CERT_HAS_EXPIRED", or NULL. */
+const char *tls_peer_checks_error(const struct tls *t);
+
+/* After the handshake: returns {"error", "alpn", "version", "cipher", "certificate"}. */
+json_t *tls_peer_checks_describe(const struct tls *t) __attribute__((warn_unused_result));
+
+#endif

@@ -1,0 +1,267 @@
+/* Socket bindings, for js/runtime/sockets/connection.ts. A socket is a pending operation of a
+ * background, whose handle is the first argument. Its ticket is settled again and again, and the
+ * runtime library polls one event each time. So the fair queue holds no data, and each event has
+ * its own CPU limit. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "codec/destination.h"
+#include "codec/json/json.h"
+#include "http/tcp/tcp_client.h"
+#include "script/host/host_groups.h"
+#include "script/jsc/jsbytes.h"
+#include "script/jsc/jsvalue.h"
+#include "script/script_pending.h"
+#include "script/script_program.h"
+#include "script/vm_entry.h"
+
+enum {
+    QUIET_MS = 100, /* a socket without traffic for this long does not delay a worker's exit */
+    FACTS_MAX = 1024 * 1024,
+    /* Those beyond limits.module_sockets only wait to report that, but they take memory too. */
+    SOCKETS_MAX = 128 * 1024,
+};
+
+struct host_socket {
+    struct script_pending pending;
+    struct script_run *run;
+    struct tcp_client *client;
+    double ticket;
+    uint32_t id;
+    double traced_run; /* the handle of the request that opened it */
+    void *traced;      /* for script_fetch_observer.end; NULL: nothing to report */
+};
+
+/* The sockets of the process by ID, so that a read or write needs no search. */
+static struct {
+    VEC_OF(struct host_socket *);
+    size_t count;
+    size_t free_from; /* no earlier entry is free */
+} table;
+
+static void add(struct host_socket *s)
+{
+    while (table.free_from < table.n && table.v[table.free_from] != NULL)
+        table.free_from++;
+    if (table.free_from == table.n)
+        vec_push(&table, NULL); /* NOLINT(bugprone-sizeof-expression): the elements are pointers */
+    s->id = (uint32_t)table.free_from;
+    table.v[s->id] = s;
+    table.count++;
+}
+
+static void trace_begin(struct host_socket *s, const struct tcp_client_target *target)
+{
+    const struct script_run *r = s->run->vm->entry->run;
+    char url[DESTINATION_HOST_MAX + 32];
+    if (r == NULL || r->x == NULL || r->x->fetch_observer == NULL)
+        return;
+    const bool is_v6 = str_contains(target->host, STR(":"));
+    (void)snprintf(url, sizeof(url), "tcp://%s%.*s%s:%u", is_v6 ? "[" : "", STR_ARG(target->host),
+                   is_v6 ? "]" : "", (unsigned)target->port);
+    s->traced_run = r->handle;
+    s->traced = r->x->fetch_observer->begin(r->x->stream_user, STR("CONNECT"), str_of(url));
+}
+
+static void trace_end(struct host_socket *s, struct str error)
+{
+    const struct script_run *r = script_vm_find(s->run->vm, s->traced_run);
+    if (s->traced != NULL && r != NULL && r->x != NULL && r->x->fetch_observer != NULL)
+        r->x->fetch_observer->end(r->x->stream_user, s->traced, 0, error);
+    s->traced = NULL;
+}
+
+static void drop(struct script_pending *p)
+{
+    struct host_socket *s = container_of(p, struct host_socket, pending);
+    ilist_remove(&p->node);
+    tcp_client_close(s->client);
+    table.v[s->id] = NULL;
+    table.free_from = s->id < table.free_from ? s->id : table.free_from;
+    if (--table.count == 0)
+        vec_finish(&table);
+    table.free_from = table.count > 0 ? table.free_from : 0;
+    free(s);
+}
+
+static bool is_busy(struct script_pending *p, uint64_t deadline_ms)
+{
+    const struct host_socket *s = container_of(p, struct host_socket, pending);
+    (void)deadline_ms;
+    return tcp_client_is_busy(s->client, loop_now_ms(s->run->vm->loop) - QUIET_MS);
+}
+
+static const struct script_pending_kind kind = {.drop = drop, .is_busy = is_busy};
+
+static void on_event(void *user)
+{
+    const struct host_socket *s = user;
+    script_run_settle(s->run, s->ticket, SCRIPT_RUN_AGAIN, NULL);
+}
+
+/* Returns the socket that the first two arguments name, or NULL if its background has ended. */
+static struct host_socket *find(JSContextRef ctx, size_t argc, const JSValueRef argv[])
+{
+    const struct script_run *r = script_vm_find(vm_entry_vm(), host_number(ctx, argc, argv, 0));
+    const double id = host_number(ctx, argc, argv, 1);
+    struct host_socket *s = id >= 0 && id < (double)table.n ? table.v[(size_t)id] : NULL;
+    return s != NULL && s->run == r ? s : NULL;
+}
+
+/* socketConnect(handle, ticket, host, port): its ID */
+static JSValueRef connect_socket(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
+                                 size_t argc, const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    char host[DESTINATION_HOST_MAX + 2];
+    struct script_run *r = host_run_or_detached(ctx, argc, argv, exception);
+    const double port = host_number(ctx, argc, argv, 3);
+    struct tcp_client_target target = {0};
+    if (r == NULL)
+        return JSValueMakeUndefined(ctx);
+    if (r->vm->host.sockets == NULL || !r->is_background)
+        return jsvalue_throw(ctx, exception, "sockets are not available here");
+    if (table.count >= SOCKETS_MAX)
+        return jsvalue_throw(ctx, exception, "the worker has too many open sockets");
+    if (!jsvalue_into(ctx, host_argument(ctx, argc, argv, 2), host, sizeof(host), &target.host))
+        return jsvalue_throw(ctx, exception, "the host name is too long");
+    target.tenant = r->program->site.ns;
+    target.port = port >= 1 && port <= UINT16_MAX ? (uint16_t)port : 0;
+    struct host_socket *s = mem_alloc(sizeof(*s));
+    s->pending.kind = &kind;
+    s->run = r;
+    s->ticket = host_number(ctx, argc, argv, 1);
+    s->client = tcp_client_connect(r->vm->host.sockets, &target, on_event, s);
+    ilist_push(&r->pending, &s->pending.node); /* after the timers, which are searched */
+    add(s);
+    trace_begin(s, &target);
+    r->program->realm->has_sockets = true;
+    return JSValueMakeNumber(ctx, s->id);
+}
+
+/* socketPoll(handle, id): an ArrayBuffer, the text of a failure, or the number of another event */
+static JSValueRef poll_socket(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                              const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    struct host_socket *s = find(ctx, argc, argv);
+    struct str data = {0};
+    const enum tcp_client_event event =
+        s != NULL ? tcp_client_poll(s->client, &data) : TCP_CLIENT_NONE;
+    if (event == TCP_CLIENT_DATA)
+        return jsvalue_array_buffer(ctx, data, exception);
+    if (event == TCP_CLIENT_CONNECTED || event == TCP_CLIENT_FAILED)
+        trace_end(s, data);
+    return event == TCP_CLIENT_FAILED ? jsvalue_text(ctx, data) : jsvalue_uint(ctx, event);
+}
+
+/* socketWrite(handle, id, data): false: wait until it is drained; undefined: it has ended */
+static JSValueRef write_socket(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
+                               size_t argc, const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    (void)exception;
+    struct jsbytes data __attribute__((uninitialized));
+    const bool is_data = jsbytes_open(&data, ctx, host_argument(ctx, argc, argv, 2));
+    const struct host_socket *s = is_data ? find(ctx, argc, argv) : NULL;
+    const bool has_room = s != NULL && tcp_client_write(s->client, data.s);
+    jsbytes_close(&data);
+    return s != NULL ? JSValueMakeBoolean(ctx, has_room) : JSValueMakeUndefined(ctx);
+}
+
+/* js/runtime/host.ts has the same list. */
+enum socket_command {
+    SOCKET_PAUSE,
+    SOCKET_RESUME,
+    SOCKET_END,
+    SOCKET_CLOSE,
+    SOCKET_KEEP_ALIVE,
+    SOCKET_NO_KEEP_ALIVE
+};
+
+/* socketCommand(handle, id, command): false if it has ended */
+static JSValueRef command(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                          const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    (void)exception;
+    const int what = (int)host_number(ctx, argc, argv, 2);
+    struct host_socket *s = find(ctx, argc, argv);
+    if (s == NULL)
+        return JSValueMakeBoolean(ctx, false);
+    if (what == SOCKET_PAUSE || what == SOCKET_RESUME)
+        tcp_client_set_reading(s->client, what == SOCKET_RESUME);
+    else if (what == SOCKET_KEEP_ALIVE || what == SOCKET_NO_KEEP_ALIVE)
+        tcp_client_set_keep_alive(s->client, what == SOCKET_KEEP_ALIVE);
+    else if (what == SOCKET_END)
+        tcp_client_end(s->client);
+    else
+        drop(&s->pending);
+    return JSValueMakeBoolean(ctx, true);
+}
+
+static bool is_set(const json_t *options, const char *name)
+{
+    return json_is_true(json_object_get(options, name));
+}
+
+/* socketStartTls(handle, id, options as JSON, ALPN protocols): false if it has ended */
+static JSValueRef start_tls(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                            const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    size_t len = 0;
+    char *text = jsvalue_copy(ctx, host_argument(ctx, argc, argv, 2), &len);
+    json_t *o = text != NULL ? json_text_parse((struct str){text, len}, NULL) : NULL;
+    const struct host_socket *s = find(ctx, argc, argv);
+    const struct tls_client_config_source source = {.ca_pem = json_text_member(o, "ca"),
+                                                    .cert = json_text_member(o, "cert"),
+                                                    .key = json_text_member(o, "key"),
+                                                    .name = json_text_member(o, "name")};
+    struct tls_peer_checks checks = {.allows_unverified = is_set(o, "allowsUnverified"),
+                                     .skips_name = is_set(o, "skipsName"),
+                                     .needs_tls13 = is_set(o, "needsTls13"),
+                                     .forbids_tls13 = is_set(o, "forbidsTls13")};
+    const bool is_valid = o != NULL && (source.name.len == 0 || destination_is_host(source.name));
+    (void)!jsvalue_bytes(ctx, host_argument(ctx, argc, argv, 3), &checks.protocols);
+    if (s != NULL && is_valid)
+        tcp_client_start_tls(s->client, &source, &checks);
+    json_decref(o);
+    free(text);
+    return is_valid ? JSValueMakeBoolean(ctx, s != NULL)
+                    : jsvalue_throw(ctx, exception, "the TLS server name is not a host name");
+}
+
+/* socketFacts(handle, id): JSON, as tcp_client_describe() */
+static JSValueRef facts(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                        const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    (void)exception;
+    const struct host_socket *s = find(ctx, argc, argv);
+    json_t *all = s != NULL ? tcp_client_describe(s->client) : json_object();
+    struct buf text;
+    buf_init(&text, FACTS_MAX);
+    const JSValueRef v =
+        jsvalue_text(ctx, json_text_write(&text, all) ? buf_str(&text) : STR("{}"));
+    buf_finish(&text);
+    json_decref(all);
+    return v;
+}
+
+const struct host_function host_socket_functions[] = {
+    {"socketConnect", connect_socket},
+    {"socketPoll", poll_socket},
+    {"socketWrite", write_socket},
+    {"socketCommand", command},
+    {"socketStartTls", start_tls},
+    {"socketFacts", facts},
+    {NULL, NULL},
+};
