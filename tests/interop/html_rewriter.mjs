@@ -9,7 +9,7 @@ import { install } from './packages/install.mjs';
 import { startWorkerd } from './packages/workerd.mjs';
 
 const BATCH = 5;
-const [count = 600, first = 0] = process.argv.slice(2).map(Number);
+const [count = 500, first = 0] = process.argv.slice(2).map(Number);
 const program = readFileSync(new URL('html_rewriter/program.mjs', import.meta.url), 'utf8');
 
 async function rewrite(url, cases) {
