@@ -29,7 +29,7 @@ include(cmake/console.cmake)
 
 # One static library per folder of src/, in the layer order of src/LAYERS. A library links only
 # those before it.
-set(DGATE_FOLDERS base io node codec auth encryption store model route kube journal http script engine cluster etcd change config bundle
+set(DGATE_FOLDERS base io node codec pubsub auth encryption store model route kube journal http script engine cluster etcd change config bundle
     sandbox geoip quota upstream acme policy catalog proxy process policies common telemetry admin)
 # The policies' schemas belong to the model library, so that the CLI has them without the proxy.
 file(GLOB_RECURSE DGATE_POLICY_SCHEMAS CONFIGURE_DEPENDS

@@ -11,6 +11,7 @@ import { temporaryDirectory } from '../tests/e2e/lib/gateway.mjs';
 import { writeResults } from './lib/report.mjs';
 import { setVerbose, startUpstream } from './lib/sides.mjs';
 import * as balancing from './scenarios/balancing.mjs';
+import * as broadcast from './scenarios/broadcast.mjs';
 import * as changes from './scenarios/changes.mjs';
 import * as cluster from './scenarios/cluster.mjs';
 import * as browser from './scenarios/console.mjs';
@@ -46,7 +47,7 @@ import * as telemetry from './scenarios/telemetry.mjs';
 import * as tls from './scenarios/tls.mjs';
 import * as validation from './scenarios/validation.mjs';
 
-const groups = [production, proxy, policies, oauth, files, size, scale, manyWorkers, telemetry, tcp, tls, distant, overload, changes, listeners, discovery, balancing, kubernetes, kubernetesHosts, modules, programs, databases, moduleWebSocket, llm, dev, kong, namespaces, heap, bounds, validation, matching, memory, crossings, cluster, browser];
+const groups = [production, proxy, policies, oauth, files, size, scale, manyWorkers, telemetry, tcp, tls, distant, overload, changes, listeners, discovery, balancing, kubernetes, kubernetesHosts, modules, programs, databases, moduleWebSocket, broadcast, llm, dev, kong, namespaces, heap, bounds, validation, matching, memory, crossings, cluster, browser];
 const known = groups.flatMap((group) => group.names);
 const selected = (process.env.SCENARIO ?? '').split(',').filter((name) => name !== '');
 const unknown = selected.filter((name) => !known.includes(name));

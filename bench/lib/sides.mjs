@@ -142,7 +142,7 @@ export async function startHaproxy(dir, upstream) {
 const BUN_VERSION = '1.5.0';
 
 // Bun's own npm package, installed on first use. It is too large to be a dependency of every checkout.
-function bunProgram() {
+export function bunProgram() {
     const name = `@oven/bun-linux-${process.arch === 'arm64' ? 'aarch64' : 'x64'}`;
     const prefix = join(OUT, `bun-${BUN_VERSION}`);
     const program = join(prefix, 'node_modules', name, 'bin', 'bun');

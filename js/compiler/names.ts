@@ -19,6 +19,7 @@ const BUILTINS = [
     "dgate/storage",
     "dgate/metrics",
     "dgate/quota",
+    "dgate/pubsub",
     "dgate/crypto",
     "dgate/util",
     "dgate/exp",

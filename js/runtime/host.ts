@@ -313,6 +313,16 @@ export interface Host {
     describeRoute(handle: number, name: string): string; // JSON
     caller(handle: number): string; // JSON; "": anonymous
 
+    publish(topic: string, data: Bytes, event: string | undefined, id: string | undefined, except: number): void;
+    eventsOpen(handle: number, retryMs: number): number;
+    eventsAdd(handle: number, id: number, data: Bytes, event: string | undefined, eventId: string | undefined): void;
+    eventsSubscribe(handle: number, id: number, topic: string): void;
+    eventsSend(handle: number, id: number): void;
+    eventsRead(handle: number, id: number): number;
+    eventsClose(handle: number, id: number): void;
+    subscriberOpen(handle: number): number;
+    subscriberConnect(handle: number, number: number, socketHandle: number, socketId: number): void;
+    subscriberSet(handle: number, number: number, topic: string, subscribes: boolean): void;
     quotaList(handle: number): string; // JSON
     quotaReserve(handle: number, name: string, amount: number): number; // see src/script/script_quotas.h
     quotaRetryAfter(handle: number): number;

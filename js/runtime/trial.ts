@@ -5,7 +5,7 @@ import { host } from "./host";
 import { instanceHook } from "./instance";
 
 // Host functions that read or write state, or wait.
-const IO = ["fetch", "state", "stateNow", "cacheGet", "cacheSet", "cacheDelete", "timerStart", "backgroundOpen"];
+const IO = ["fetch", "state", "stateNow", "cacheGet", "cacheSet", "cacheDelete", "timerStart", "backgroundOpen", "publish", "eventsOpen"];
 
 // Libraries read these variables to choose a debug mode.
 const isUsuallyUnset = (name: string): boolean => name.startsWith("NODE_") || name.includes("DEBUG");

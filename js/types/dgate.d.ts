@@ -1146,6 +1146,33 @@ declare module "dgate/metrics" {
     export default metrics;
 }
 
+/** Publish and subscribe, between the modules of a namespace on all workers of a node. */
+declare module "dgate/pubsub" {
+    export type Data = string | ArrayBuffer | ArrayBufferView;
+    /** Fields of a server-sent event. WebSockets get only the data. */
+    export interface EventFields {
+        event?: string;
+        id?: string | number;
+    }
+    export interface EventStreamOptions {
+        headers?: HeadersInit;
+        /** Milliseconds that a browser waits before it reconnects. */
+        retry?: number;
+        /** Events for this client alone, which precede the published ones. */
+        initial?: readonly (EventFields & { data: Data })[];
+    }
+    /** Sends data to the topic's present subscribers, at most once. Does not wait for them. */
+    export function publish(topic: string, data: Data, options?: EventFields & { except?: WebSocket }): void;
+    /** Sends the topic's messages to the socket's peer, until it closes. */
+    export function subscribe(socket: WebSocket, topic: string): void;
+    /** Takes effect at once: messages that are still on their way are not sent. */
+    export function unsubscribe(socket: WebSocket, topic: string): void;
+    /** Returns an endless response that has the topics' messages as server-sent events. */
+    export function eventStream(topics: string | readonly string[], options?: EventStreamOptions): Response;
+    const all: typeof import("dgate/pubsub");
+    export default all;
+}
+
 declare module "dgate/quota" {
     export interface Reservation {
         /** false: nothing was booked, and the module should reject the request. */

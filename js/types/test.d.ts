@@ -238,6 +238,20 @@ declare module "dgate/test" {
         /** The country of the client's address, such as "DE". By default it is unknown. */
         country?: string;
     }
+    export interface ServerSentEvent {
+        data: string;
+        event?: string;
+        id?: string;
+    }
+    /** A response with server-sent events. It is closed at the end of the test. */
+    export interface EventFeed {
+        readonly status: number;
+        readonly headers: Headers;
+        /** Waits for the next event. Returns undefined at the end, and rejects after an abort. */
+        next(): Promise<ServerSentEvent | undefined>;
+        /** Disconnects the client. */
+        close(): Promise<void>;
+    }
     export interface Route {
         /** Sends a request, given as "GET /path", "/path" or options. */
         request(line: string | RequestOptions, options?: RequestOptions): Promise<TestResponse>;
@@ -245,6 +259,8 @@ declare module "dgate/test" {
         post(path: string, body?: BodyInit, options?: RequestOptions): Promise<TestResponse>;
         /** Sends a WebSocket handshake. */
         connect(path?: string, options?: RequestOptions): Promise<TestResponse>;
+        /** Like request(), but resolves with the headers, and reads the body as server-sent events. */
+        events(line: string, options?: RequestOptions): Promise<EventFeed>;
         /** The requests that the upstream received, in order. */
         readonly forwarded: readonly FakeRequest[];
         readonly upstream: Fake | undefined;

@@ -20,6 +20,7 @@
 #include "node/node_failures.h"
 #include "node/node_health.h"
 #include "node/node_http_cache.h"
+#include "node/node_inboxes.h"
 #include "node/node_logs.h"
 #include "node/node_metrics.h"
 #include "node/node_quotas.h"
@@ -70,6 +71,7 @@ struct node_segment {
     struct node_quotas quotas;
     struct node_endpoints endpoints;
     struct node_verified verified;
+    struct node_inboxes inboxes;
 };
 
 static size_t align_to_cache_line(size_t size)
@@ -104,6 +106,8 @@ struct layout {
     size_t adaptive;
     size_t verified;
     size_t pending;
+    size_t pending_end;
+    size_t inboxes;
     size_t size;
 };
 
@@ -126,7 +130,9 @@ static struct layout layout_of(const struct header *h)
     l.adaptive = l.endpoints + align_to_cache_line(node_endpoints_size(h->endpoints));
     l.verified = l.adaptive + align_to_cache_line(node_adaptive_size());
     l.pending = l.verified + align_to_cache_line(node_verified_size());
-    l.size = l.pending + node_series_pending_size(h->workers);
+    l.pending_end = l.pending + node_series_pending_size(h->workers);
+    l.inboxes = (l.pending_end + NODE_INBOXES_ALIGN - 1) / NODE_INBOXES_ALIGN * NODE_INBOXES_ALIGN;
+    l.size = l.inboxes + node_inboxes_size(h->workers);
     return l;
 }
 
@@ -155,6 +161,7 @@ static struct node_segment *attach(void *memory, const struct header *h, bool ma
     node_endpoints_attach(&s->endpoints, p + l.endpoints, h->endpoints);
     node_adaptive_attach(&s->adaptive, p + l.adaptive);
     node_verified_attach(&s->verified, p + l.verified, &h->key);
+    node_inboxes_attach(&s->inboxes, p + l.inboxes, h->workers);
     if (make)
         node_series_begin(&s->series);
     return s;
@@ -207,8 +214,8 @@ enum err_code node_segment_create(const struct node_segment_options *options, in
 static bool has_all_tables(int fd, const struct header *h, off_t size)
 {
     const struct layout l = layout_of(h);
-    const bool is_earlier =
-        (size_t)size == l.adaptive || (size_t)size == l.verified || (size_t)size == l.pending;
+    const bool is_earlier = (size_t)size == l.adaptive || (size_t)size == l.verified ||
+                            (size_t)size == l.pending || (size_t)size == l.pending_end;
     return (size_t)size == l.size || (is_earlier && ftruncate(fd, (off_t)l.size) == 0);
 }
 
@@ -296,6 +303,11 @@ struct node_health *node_segment_health(struct node_segment *s)
 struct node_adaptive *node_segment_adaptive(struct node_segment *s)
 {
     return &s->adaptive;
+}
+
+struct node_inboxes *node_segment_inboxes(struct node_segment *s)
+{
+    return &s->inboxes;
 }
 
 struct node_cache *node_segment_cache(struct node_segment *s)

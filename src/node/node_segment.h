@@ -1,7 +1,7 @@
 /* Node shared memory: fixed-size tables of runtime data, shared by the workers and the control
- * process. A process may be killed at any point without blocking the others: caches and quotas use
- * robust mutexes, and all other tables are lock-free. The supervisor creates the segment, and children
- * inherit its descriptor. The content is lost when the server stops. */
+ * process. A process may be killed at any point without blocking the others: caches, quotas and
+ * inboxes use robust mutexes, and all other tables are lock-free. The supervisor creates the segment,
+ * and children inherit its descriptor. The content is lost when the server stops. */
 #ifndef NODE_NODE_SEGMENT_H
 #define NODE_NODE_SEGMENT_H
 

@@ -15,6 +15,7 @@
 #include "io/resolver.h"
 #include "node/node_quotas.h"
 #include "node/node_segment.h"
+#include "pubsub/pubsub_hub.h"
 #include "quota/quota_record.h"
 #include "runtime/compiler_client.h"
 #include "runtime/server_mode.h"
@@ -192,6 +193,10 @@ void harness_open(struct harness *s, const struct config *config)
     open_cache(s);
     open_quotas(s);
     open_client(s);
+    s->pubsub = pubsub_hub_create(
+        &(struct pubsub_hub_options){.loop = s->loop,
+                                     .message_max = (size_t)config->limits.pubsub_message_max,
+                                     .backlog_max = (size_t)config->limits.pubsub_backlog});
     const struct script_limits limits = script_setup_limits(&config->limits);
     struct fetch_options fetch = http_setup_fetch(config, s->resolver);
     fetch.deny_listeners = s->denied;
@@ -204,6 +209,7 @@ void harness_open(struct harness *s, const struct config *config)
                                      .cache_delete = on_cache_delete,
                                      .http_cache = &s->cache_api.script,
                                      .metrics = &s->metrics.script,
+                                     .pubsub = s->pubsub,
                                      .tool = s->tool != NULL ? on_tool : NULL,
                                      .log = on_log,
                                      .running = on_running,
@@ -217,6 +223,7 @@ void harness_close(struct harness *s)
 {
     script_vm_destroy(s->vm);
     tcp_client_pool_destroy(s->sockets);
+    pubsub_hub_destroy(s->pubsub);
     http_client_destroy(s->client);
     resolver_destroy(s->resolver);
     memory_state_finish(&s->state);

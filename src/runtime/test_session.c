@@ -40,7 +40,10 @@ struct tracked_exchange {
     json_int_t id;
     struct harness_route *route;
     struct exchange *x;
-    bool is_tunnel; /* its 101 was reported */
+    bool is_tunnel;   /* its 101 was reported */
+    bool is_streamed; /* the test gets the response while it arrives */
+    bool has_head;    /* it has got the head */
+    size_t reported;  /* and so many bytes of the body */
 };
 
 struct test_session {
@@ -263,13 +266,27 @@ static json_t *send_request(struct test_session *s, const json_t *args, struct e
         const struct tracked_exchange n = {
             .id = ++s->ids,
             .route = r,
-            .x = harness_route_request(r, &head, buf_str(&body), text_of(args, "address"))};
+            .x = harness_route_request(r, &head, buf_str(&body), text_of(args, "address")),
+            .is_streamed = json_is_true(json_object_get(args, "stream"))};
         vec_push(&s->requests, n);
         result = json_pack("{s:I}", "request", n.id);
     }
     buf_finish(&body);
     arena_finish(&a);
     return result;
+}
+
+static json_t *disconnect(struct test_session *s, const json_t *args)
+{
+    for (size_t i = 0; i < s->requests.n; i++) {
+        const struct tracked_exchange n = s->requests.v[i];
+        if (n.id != json_integer_value(json_object_get(args, "id")))
+            continue;
+        s->requests.v[i] = s->requests.v[--s->requests.n];
+        harness_route_release(n.route, n.x);
+        break;
+    }
+    return json_null();
 }
 
 static enum exchange_reset_code reset_code(const char *name)
@@ -386,6 +403,8 @@ static void serve(struct test_session *s, const struct command *q)
         result = make_route(s, q->args, &e);
     } else if (strcmp(op, "request") == 0) {
         result = send_request(s, q->args, &e);
+    } else if (strcmp(op, "disconnect") == 0) {
+        result = disconnect(s, q->args);
     } else if (strcmp(op, "answer") == 0) {
         result = handle_upstream_response(s, q->args, &e);
     } else if (strcmp(op, "websocket") == 0) {
@@ -458,9 +477,25 @@ static void collect_upstreams(struct test_session *s, size_t route)
     }
 }
 
+static void collect_data(struct test_session *s, struct tracked_exchange *n)
+{
+    const struct exchange_mem_sent *sent = exchange_mem_sent(n->x);
+    if (sent->head == NULL || (n->has_head && n->reported == sent->data.len))
+        return;
+    (void)json_array_append_new(
+        s->events,
+        json_pack("{s:s, s:I, s:i, s:o, s:o}", "event", "data", "id", n->id, "status",
+                  (int)sent->head->status, "headers", http_json_headers(&sent->head->headers),
+                  "body", http_json_body(str_skip(buf_str(&sent->data), n->reported))));
+    n->has_head = true;
+    n->reported = sent->data.len;
+}
+
 static void collect_responses(struct test_session *s)
 {
     for (size_t i = s->requests.n; i > 0; i--) {
+        if (s->requests.v[i - 1].is_streamed)
+            collect_data(s, &s->requests.v[i - 1]);
         const struct tracked_exchange n = s->requests.v[i - 1];
         const struct http_head *head = exchange_mem_sent(n.x)->head;
         if (!n.is_tunnel && head != NULL && head->status == 101) {

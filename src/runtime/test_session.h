@@ -4,8 +4,11 @@
  *       with "options":[{"options","optionsSchema"}|null], one per module, and "targets":[n]
  *   {"op":"request","route":n,"method","target","host","address","country","headers","body"}
  *       -> {"request":n}
+ *       with "stream":true, "data" events report the response while it arrives
+ *   {"op":"disconnect","id":n} -> null; no event of that request follows
  *   {"op":"next"} -> the next event:
  *       {"event":"response","id","status","headers","body"}, or with "reset" and a message
+ *       {"event":"data","id","status","headers","body"}; body is the new part
  *       {"event":"upstream"|"fetch","id","route","method","url","headers","body"}
  *   {"op":"answer","id":n,"status","headers","body"} -> null
  *   {"op":"answer","id":n,"fail":"CONNECT"} -> null

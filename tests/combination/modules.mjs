@@ -93,6 +93,15 @@ export const FILTERS = {
             if (quota.list().some((q) => q.name === "units")) c.set("q", await quota.acquire("units", 5));
         }
         export async function requestFinished(c) { c.setLogField("step", "finished"); await nap(); c.get("q")?.settle(2, "label"); }`,
+    // Subscribers come and go with the requests, and some read what others publish.
+    publish: `import { eventStream, publish } from "dgate/pubsub";
+        export async function requestModifier(c) {
+            const events = eventStream(["all", c.request().path.slice(0, 100)]).body.getReader();
+            publish("all", "x".repeat(Math.random() * 5000), { event: "request" });
+            if (Math.random() < 0.5) await Promise.race([events.read().then(() => events.read()).catch(() => {}), nap()]);
+            if (Math.random() < 0.5) await events.cancel().catch(() => {});
+        }
+        export function requestFinished() { publish("all", new Uint8Array(10)); }`,
     editRequest: `export function requestModifier(c) {
         const q = c.request();
         q.path = q.path + "";

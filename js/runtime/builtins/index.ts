@@ -60,6 +60,7 @@ const builtins: Record<string, MakeBuiltin | undefined> = {
     "dgate/storage": (module) => esModule(makeStorage(module)),
     "dgate/metrics": (module) => esModule(makeMetrics(module)),
     "dgate/quota": once(() => esModule((require("./quota") as typeof import("./quota")).quotaModule)),
+    "dgate/pubsub": once(() => esModule((require("./pubsub") as typeof import("./pubsub")).pubsubModule)),
     "dgate/crypto": (module) => esModule(makeCrypto(module)),
     "dgate/util": dgateUtilModule,
     "dgate/exp": () => experimentalModule,

@@ -14,6 +14,7 @@ export interface Source {
     read(): Promise<{ done: boolean; value?: unknown }>;
     cancel(reason: unknown): Promise<unknown> | void;
     peek?(): Promise<number | ArrayBuffer | undefined>; // see NativeStream
+    handOver?(): void; // lets the host write the body; cancel() is still called
 }
 
 class Pump implements Waiting {
@@ -121,6 +122,7 @@ export function pump(handle: number, source: Source): void {
     p.ticket = addWaiting(handle, p);
     try {
         host.streamOut(handle, p.ticket);
+        source.handOver?.();
     } catch (error) {
         removeWaiting(handle, p.ticket);
         throw error;

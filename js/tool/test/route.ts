@@ -2,15 +2,16 @@
 
 import { Fake, fieldsOf, type Answers, type SocketHandler } from "./answers";
 import { decodeBody, encodeBody, Message, type BodyInit } from "./bodies";
+import { EventFeed } from "./events";
 import { requireKnown } from "./options";
 import {
     ask,
     fakeFetch as setFakeFetch,
+    type DataEvent,
     type Fields,
     type ResponseEvent,
     type ToolEvent,
     type UpstreamEvent,
-    type WireBody,
 } from "./tool";
 import { socketOfFetch, socketOfTunnel, takeEvent, type TestSocket } from "./websocket";
 
@@ -112,6 +113,7 @@ const INTERNAL_ERROR = 1011;
 interface Waiting {
     resolve(response: TestResponse): void;
     reject(error: Error): void;
+    receive?(part: DataEvent): void;
 }
 
 class Turn {
@@ -125,6 +127,10 @@ class Turn {
     }
 
     private take(event: ToolEvent): void {
+        if (event.event === "data") {
+            this.waiting.get(event.id)?.receive?.(event);
+            return;
+        }
         if (event.event === "upstream") {
             void this.serve(event);
             return;
@@ -313,7 +319,22 @@ export class Route {
 
     async request(line: string | RequestOptions, options?: RequestOptions): Promise<TestResponse> {
         const own = turn;
-        const given = typeof line === "string" ? { ...parseLine(line), ...options } : line;
+        const id = await this.#start(typeof line === "string" ? { ...parseLine(line), ...options } : line, false);
+        return new Promise((resolve, reject) => {
+            own.waiting.set(id, { resolve, reject });
+        });
+    }
+
+    async events(line: string, options?: RequestOptions): Promise<EventFeed> {
+        const own = turn;
+        const id = await this.#start({ ...parseLine(line), ...options }, true);
+        const feed = new EventFeed(id);
+        own.waiting.set(id, { receive: (part) => feed.receive(part), resolve: () => feed.end(), reject: (error) => feed.end(error) });
+        return feed.open();
+    }
+
+    // Returns the ID of the request.
+    async #start(given: RequestOptions, stream: boolean): Promise<number> {
         const { path = "/", method = given.json === undefined && given.body === undefined ? "GET" : "POST" } = given;
         if (!String(path).startsWith("/")) throw new TypeError(`${JSON.stringify(path)} is not a path: it must begin with "/"`);
         const { body, type } = encodeBody(given);
@@ -321,29 +342,12 @@ export class Route {
         if (type !== undefined && !headers.some(([name]) => name.toLowerCase() === "content-type"))
             headers.push(["Content-Type", type]);
         const route = await this.#ready();
-        return this.#send(own, { route, method, target: targetOf(path, given.query), headers, body, given });
-    }
-
-    async #send(
-        own: Turn,
-        q: {
-            route: number;
-            method: string;
-            target: string;
-            headers: Fields;
-            body: WireBody | null;
-            given: RequestOptions;
-        },
-    ): Promise<TestResponse> {
-        const { route, method, target, headers, body, given } = q;
+        const target = targetOf(path, given.query);
         const host = headers.find(([name]) => name.toLowerCase() === "host")?.[1] ?? "gateway.test";
         const address = given.remoteAddress ?? defaultAddress(given.country);
         const country = given.country ?? "";
-        const asked = { op: "request", route, method, target, host, address, country, headers, body } as const;
-        const { request } = await ask<{ request: number }>(asked);
-        return new Promise((resolve, reject) => {
-            own.waiting.set(request, { resolve, reject });
-        });
+        const asked = { op: "request", route, method, target, host, address, country, headers, body, stream } as const;
+        return (await ask<{ request: number }>(asked)).request;
     }
 
     get(path: string, options?: RequestOptions): Promise<TestResponse> {

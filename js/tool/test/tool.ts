@@ -26,6 +26,11 @@ export interface ResponseEvent {
     body: WireBody;
 }
 
+// A part of a response that was requested as a stream.
+export interface DataEvent extends Omit<ResponseEvent, "event" | "reset"> {
+    event: "data";
+}
+
 export interface MessageEvent {
     event: "message";
     id: number; // of the request, or of the upstream event
@@ -40,7 +45,7 @@ export interface CloseEvent {
     reason: string;
 }
 
-export type ToolEvent = UpstreamEvent | ResponseEvent | MessageEvent | CloseEvent;
+export type ToolEvent = UpstreamEvent | ResponseEvent | DataEvent | MessageEvent | CloseEvent;
 
 // src/runtime/test_session.c answers these.
 export type Question =
@@ -55,8 +60,10 @@ export type Question =
           country: string;
           headers: Fields;
           body: WireBody | null;
+          stream: boolean;
       }
     | { op: "scheduled"; modules: string[]; cron: string; scheduledTime: number }
+    | { op: "disconnect"; id: number }
     | { op: "metrics" }
     | { op: "next" }
     | { op: "answer"; id: number; status: number; headers: Fields; body: WireBody }

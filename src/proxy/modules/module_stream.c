@@ -161,6 +161,13 @@ static void finish(void *user, const char *error)
         wake(r);
 }
 
+static void disconnect(void *user)
+{
+    struct proxy_request *r = user;
+    finish(r, NULL);
+    r->flow.failed = true;
+}
+
 static struct str endpoint_id(void *user, bool *has_replicas)
 {
     return proxy_endpoint_id(user, has_replicas);
@@ -173,6 +180,7 @@ const struct script_stream_ops module_stream_flow = {
     .write = write_chunk,
     .abandon_upstream = recall,
     .finish = finish,
+    .disconnect = disconnect,
     .open_routes = module_subrequest_open,
     .choose_service = module_retry_choose_service,
     .pin_endpoint = module_retry_pin_endpoint,

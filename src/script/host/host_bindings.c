@@ -5,25 +5,27 @@
 #include "script/host/host_collector.h"
 #include "script/host/host_groups.h"
 #include "script/host/host_outbox.h"
+#include "script/host/host_pubsub.h"
 #include "script/host/host_websocket.h"
 #include "script/jsc/jsvalue.h"
 #include "script/jsc/native_function.h"
 #include "script/script_bindings.h"
 
 static const struct host_function *const GROUPS[] = {
-    host_call_functions,        host_message_functions,       host_headers_functions,
-    host_body_functions,        host_timer_functions,         host_state_functions,
-    host_cache_functions,       host_fetch_functions,         host_text_functions,
-    host_crypto_functions,      host_encoding_functions,      host_subtle_functions,
-    host_body_stream_functions, host_stream_functions,        host_collector_functions,
-    host_decompress_functions,  host_private_key_functions,   host_cipher_functions,
-    host_derive_functions,      host_compress_functions,      host_packages_functions,
-    host_metrics_functions,     host_route_functions,         host_json_functions,
-    host_forwarding_functions,  host_quota_functions,         host_log_fields_functions,
-    host_trial_functions,       host_reject_functions,        host_caches_functions,
-    host_html_functions,        host_cipher_stream_functions, host_dynamic_functions,
-    host_background_functions,  host_socket_functions,        host_lookup_functions,
-    host_websocket_functions,
+    host_call_functions,          host_message_functions,       host_headers_functions,
+    host_body_functions,          host_timer_functions,         host_state_functions,
+    host_cache_functions,         host_fetch_functions,         host_text_functions,
+    host_crypto_functions,        host_encoding_functions,      host_subtle_functions,
+    host_body_stream_functions,   host_stream_functions,        host_collector_functions,
+    host_decompress_functions,    host_private_key_functions,   host_cipher_functions,
+    host_derive_functions,        host_compress_functions,      host_packages_functions,
+    host_metrics_functions,       host_route_functions,         host_json_functions,
+    host_forwarding_functions,    host_quota_functions,         host_log_fields_functions,
+    host_trial_functions,         host_reject_functions,        host_caches_functions,
+    host_html_functions,          host_cipher_stream_functions, host_dynamic_functions,
+    host_background_functions,    host_socket_functions,        host_lookup_functions,
+    host_websocket_functions,     host_pubsub_functions,        host_pubsub_events_functions,
+    host_pubsub_socket_functions,
 };
 
 /* The first groups serve most requests. A realm creates the other functions when it needs them. */

@@ -52,9 +52,38 @@ void host_body_stream_pull(struct script_run *r, size_t window)
     if (!(f->ticket > 0) || f->finished)
         return;
     f->left = window;
+    if (f->producer != NULL) {
+        f->producer->pull(f->producer);
+        return;
+    }
     update_idle_timeout(r);
     script_run_settle(r, f->ticket, SCRIPT_RUN_AGAIN,
                       JSValueMakeNumber(script_run_context(r), (double)window));
+}
+
+static bool is_open(const struct script_run *r)
+{
+    return r->body_stream.ticket > 0 && !r->body_stream.finished && r->x != NULL;
+}
+
+size_t host_body_stream_space(const struct script_run *r)
+{
+    return is_open(r) ? r->body_stream.left : 0;
+}
+
+void host_body_stream_write(struct script_run *r, struct str data)
+{
+    struct script_body_stream *f = &r->body_stream;
+    f->left -= data.len < f->left ? data.len : f->left;
+    r->x->stream_ops->write(r->x->stream_user, data);
+}
+
+void host_body_stream_disconnect(struct script_run *r)
+{
+    if (!is_open(r))
+        return;
+    r->body_stream.finished = true;
+    r->x->stream_ops->disconnect(r->x->stream_user);
 }
 
 void host_body_stream_fail(struct script_run *r, const char *error)
@@ -203,6 +232,7 @@ static JSValueRef stream_out(JSContextRef ctx, JSObjectRef function, JSObjectRef
     r->body_stream.ticket = host_number(ctx, argc, argv, 1);
     r->body_stream.finished = false;
     r->body_stream.left = 0;
+    r->body_stream.producer = NULL;
     r->x->streams_body = true;
     return JSValueMakeUndefined(ctx);
 }
@@ -227,8 +257,7 @@ static JSValueRef stream_write(JSContextRef ctx, JSObjectRef function, JSObjectR
     if (r == NULL || !jsvalue_bytes(ctx, host_argument(ctx, argc, argv, 1), &data) || data.len == 0)
         return JSValueMakeUndefined(ctx);
     struct script_body_stream *f = &r->body_stream;
-    f->left -= data.len < f->left ? data.len : f->left;
-    r->x->stream_ops->write(r->x->stream_user, data);
+    host_body_stream_write(r, data);
     update_idle_timeout(r);
     const bool yields = f->left > 0 && script_job_has_run_for(r->vm, SCRIPT_JOB_STREAM_NS);
     if (yields)

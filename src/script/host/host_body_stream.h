@@ -6,6 +6,17 @@
 #include "io/timeout.h"
 #include "script/script.h"
 
+/* A producer writes the response body in place of JavaScript, and has no idle timeout. */
+struct host_body_stream_producer {
+    void (*pull)(struct host_body_stream_producer *p); /* there is new space */
+};
+
+/* For the producer: how much it may write now, the write, and an abort that is no module failure.
+ * None of them enters JavaScript. */
+size_t host_body_stream_space(const struct script_run *r);
+void host_body_stream_write(struct script_run *r, struct str data);
+void host_body_stream_disconnect(struct script_run *r);
+
 /* Handles the idle timeout of a run's struct script_body_stream. */
 void host_body_stream_on_idle(struct timeout *t);
 

@@ -16,6 +16,7 @@
 #include "node/node_breakers.h"
 #include "node/node_counts.h"
 #include "node/node_failures.h"
+#include "node/node_inboxes.h"
 #include "node/node_segment.h"
 #include "server/supervisor/crash_log.h"
 #include "server/worker/worker.h"
@@ -152,6 +153,7 @@ static void reset_counts(const struct process_slot_process *p)
         return;
     node_counts_reset_worker(node_segment_counts(node), p->slot);
     node_series_reset_worker(node_segment_series(node), p->slot);
+    node_inboxes_close(node_segment_inboxes(node), p->slot);
 }
 
 /* Records a worker's death for `dgate-cli doctor`. */

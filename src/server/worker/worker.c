@@ -44,6 +44,7 @@
 #include "process/sockets.h"
 #include "proxy/downstream/cluster_rates.h"
 #include "proxy/pipeline/proxy.h"
+#include "pubsub/pubsub_hub.h"
 #include "server/server_certs.h"
 #include "server/worker/accept_balance.h"
 #include "server/worker/acme_challenge.h"
@@ -57,6 +58,7 @@
 #include "server/worker/worker_internal.h"
 #include "server/worker/worker_ports.h"
 #include "server/worker/worker_proxy.h"
+#include "server/worker/worker_pubsub.h"
 #include "server/worker/worker_scripts.h"
 #include "server/worker/worker_siblings.h"
 #include "server/worker/worker_tcp.h"
@@ -80,6 +82,7 @@ static void publish_counters(struct worker *w)
     proxy_stats_get(w->proxy, &p);
     http_server_stats_get(w->http, &h);
     worker_tcp_add_stats(w, &p, &h);
+    worker_pubsub_add_stats(w, &p);
     worker_counters_publish(&w->counters, w->page, &p, &h);
     atomic_store_explicit(&w->page->module_heap_bytes, script_vm_heap_bytes(w->vm),
                           memory_order_relaxed);
@@ -518,6 +521,7 @@ static void finish(struct worker *w)
     catalog_destroy(w->catalog);
     script_vm_destroy(w->vm);
     tcp_client_pool_destroy(w->sockets);
+    pubsub_hub_destroy(w->pubsub);
     line_writer_destroy(w->access_log); /* a line may wait for requestFinished */
     spill_file_destroy(w->spill);
     body_budget_destroy(w->bodies);
@@ -574,6 +578,7 @@ int worker_run(struct launch *l, const struct launch_child *identity)
     w.reopen = signals_watch(w.loop, LAUNCH_SIGNAL_REOPEN, on_reopen, &w);
     worker_descriptors_open(&w);
     open_http(&w);
+    worker_pubsub_open(&w);
     worker_scripts_open(&w);
     worker_proxy_open(&w);
     worker_tcp_open(&w);

@@ -208,6 +208,7 @@ void worker_scripts_open(struct worker *w)
                                .cache_delete = script_cache_delete,
                                .http_cache = &w->cache_api.script,
                                .metrics = &w->metrics.script,
+                               .pubsub = w->pubsub,
                                .log = script_log,
                                .log_level = w->launch->config->proxy.console_log_level,
                                .running = script_running,

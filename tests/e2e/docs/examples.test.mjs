@@ -177,7 +177,7 @@ example('reusable-modules', async () => {
 });
 
 test('every example has a test', () => {
-    const folders = readdirSync('examples', { withFileTypes: true }).filter((entry) => entry.isDirectory() && entry.name !== 'applications'); // see site_applications.test.mjs
+    const folders = readdirSync('examples', { withFileTypes: true }).filter((entry) => entry.isDirectory() && !['applications', 'chat'].includes(entry.name)); // see site_applications.test.mjs and tests/databases/
     assert.deepEqual(new Set(folders.map((entry) => entry.name)), tested);
 });
 

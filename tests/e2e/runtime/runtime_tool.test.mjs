@@ -859,7 +859,9 @@ test('check knows all modules that are built in', async () => {
 });
 
 test('the examples have no type errors', async () => {
-    const { stdout, status } = await run(['check', 'examples']);
+    // The chat needs its npm packages, so tests/databases/chat.test.mjs checks it.
+    const folders = readdirSync('examples', { withFileTypes: true }).filter((entry) => entry.isDirectory() && !['applications', 'chat'].includes(entry.name));
+    const { stdout, status } = await run(['check', ...folders.map((entry) => `examples/${entry.name}`)]);
     assert.equal(stdout, '');
     assert.equal(status, 0);
 });

@@ -1,5 +1,6 @@
 #include "node/node_counts.h"
 #include "node/node_health.h"
+#include "node/node_inboxes.h"
 #include "node/node_rate.h"
 #include "node/node_segment.h"
 #include "node/node_verified.h"
@@ -82,7 +83,17 @@ static void test_extends_earlier_segment(void **state)
     node_segment_unmap(s);
     const off_t size = lseek(fd, 0, SEEK_END);
     const size_t pending = node_series_pending_size(OPTIONS.workers);
-    const size_t missing[] = {pending, pending + node_verified_size()};
+    /* Padding of less than the alignment precedes the inboxes. */
+    off_t end = size - (off_t)node_inboxes_size(OPTIONS.workers);
+    for (;; end -= (off_t)sizeof(uint32_t)) {
+        assert_true(size - end < (off_t)node_inboxes_size(OPTIONS.workers) + NODE_INBOXES_ALIGN);
+        assert_int_equal(ftruncate(fd, end), 0);
+        if (node_segment_map(fd, &s, NULL) == ERR_OK)
+            break;
+    }
+    node_segment_unmap(s);
+    const size_t inboxes = (size_t)(size - end);
+    const size_t missing[] = {inboxes, inboxes + pending, inboxes + pending + node_verified_size()};
     for (size_t i = 0; i < sizeof(missing) / sizeof(missing[0]); i++) {
         assert_int_equal(ftruncate(fd, size - (off_t)missing[i]), 0);
         assert_int_equal(node_segment_map(fd, &s, NULL), ERR_OK);
