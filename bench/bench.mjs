@@ -46,8 +46,9 @@ import * as tcp from './scenarios/tcp.mjs';
 import * as telemetry from './scenarios/telemetry.mjs';
 import * as tls from './scenarios/tls.mjs';
 import * as validation from './scenarios/validation.mjs';
+import * as wasm from './scenarios/wasm.mjs';
 
-const groups = [production, proxy, policies, oauth, files, size, scale, manyWorkers, telemetry, tcp, tls, distant, overload, changes, listeners, discovery, balancing, kubernetes, kubernetesHosts, modules, programs, databases, moduleWebSocket, broadcast, llm, dev, kong, namespaces, heap, bounds, validation, matching, memory, crossings, cluster, browser];
+const groups = [production, proxy, policies, oauth, files, size, scale, manyWorkers, telemetry, tcp, tls, distant, overload, changes, listeners, discovery, balancing, kubernetes, kubernetesHosts, modules, programs, databases, moduleWebSocket, broadcast, llm, dev, kong, namespaces, heap, bounds, wasm, validation, matching, memory, crossings, cluster, browser];
 const known = groups.flatMap((group) => group.names);
 const selected = (process.env.SCENARIO ?? '').split(',').filter((name) => name !== '');
 const unknown = selected.filter((name) => !known.includes(name));

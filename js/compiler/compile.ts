@@ -27,6 +27,7 @@ export interface CompileRequest {
     api?: Api;
     source: string;
     builtins?: string[]; // modules that can be imported beside those of the runtime library
+    wasm?: string[]; // the imports that are WebAssembly files of the source
 }
 
 // Raised when stored modules need what a new compiler emits. src/script/compiler/compiler.h has the same list.
@@ -183,7 +184,7 @@ class Compilation {
         );
         if (!this.#problems.none() || !this.#runs(emitted)) return this.#refused();
 
-        const imports = facts.imports.filter((i) => !emitted.dropped.has(i.name));
+        const imports = facts.imports.filter((i) => !emitted.dropped.has(i.name) && !this.request.wasm?.includes(i.name));
         const imported = importedNames(this.#file, imports.map((i) => i.name));
         const exported = exportedNames(this.#file, facts.implicit);
         return {

@@ -31,6 +31,14 @@ function seal(target: object, name: PropertyKey, value: unknown): void {
 // What would run code outside of the limits, or block the thread.
 const REMOVED = ["Atomics", "FinalizationRegistry", "SharedArrayBuffer", "WebAssembly"];
 
+// For wasm/, which may load after a module has replaced these.
+export const saved = {
+    webAssembly: (globalThis as { WebAssembly?: unknown }).WebAssembly,
+    apply: Reflect.apply,
+    ownKeys: Reflect.ownKeys,
+    setPrototypeOf: Object.setPrototypeOf,
+};
+
 export function installBudget(): void {
     seal(Promise.prototype, "then", then);
     // Deleting one of them would make the engine create all its lazy globals.

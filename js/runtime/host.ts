@@ -330,6 +330,14 @@ export interface Host {
     setLogField(handle: number, name: string, text: string, isNumber: boolean): boolean;
 
     inconclusive(): void; // the trial load proves nothing
+
+    // src/script/host/host_wasm.c
+    wasmFile(version: number, name: string): [instrumented: ArrayBuffer, pages: number, tableElements: number] | undefined;
+    wasmSupports(bytes: unknown): boolean;
+    wasmIsUsed(): boolean; // by the running program
+    wasmLease(): object;
+    wasmResize(lease: object, bytes: number): boolean;
+
     unusable(why: string, isCertain: boolean): void; // the trial load found an export that looks like a handler, but does not run
     exportFault(module: number, why: string): void; // a worker found the same; "": it found none
     namespaceName(): string; // of this JavaScript context

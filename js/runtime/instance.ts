@@ -6,6 +6,7 @@ import { builtinNamed, type MakeBuiltin } from "./builtins";
 import { makeConsole, type Console } from "./console";
 import { visitNumber } from "./current";
 import { addSource, GatewayError, removeSource } from "./errors";
+import { defineWasmGlobal, importWasm } from "./wasm/files";
 
 export type Wrapper = (
     this: unknown,
@@ -32,6 +33,7 @@ export interface Definition {
     readonly versionOf: string; // a module that others import by its name, in whose place it is; "": none
     readonly isShared: boolean; // its scope is the namespace
     readonly hasBackground: boolean; // its timers outlive their request
+    readonly hasWasm: boolean;
 }
 
 // The program whose top-level code runs.
@@ -104,6 +106,7 @@ export class Instance {
         addSource(url, { name: this.definition.name, mappings });
         this.#url = url;
         this.#wrapper = this.definition.hasBackground ? (Reflect.apply(wrapper, undefined, this.background.timerFunctions()) as Wrapper) : wrapper;
+        if (this.definition.hasWasm) defineWasmGlobal();
     }
 
     #find(name: string): Instance | undefined {
@@ -129,6 +132,8 @@ export class Instance {
     }
 
     require(name: string): unknown {
+        const file = this.definition.hasWasm && name.endsWith(".wasm") ? importWasm(this.definition.version, name) : undefined;
+        if (file !== undefined) return file;
         const found = this.resolve(name);
         if (found instanceof Instance) return found.load();
         if (found !== undefined) return found(this.definition.name, this);

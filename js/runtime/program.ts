@@ -65,9 +65,10 @@ export class Program implements Loader {
         isShared: boolean,
         options: string,
         hasBackground: boolean,
+        hasWasm: boolean,
     ): void {
         const isScript = flavour === "dgate2";
-        const instance = new Instance({ name, version, imports: JSON.parse(imports) as Import[], isScript, readsBody, waits, versionOf, isShared, hasBackground });
+        const instance = new Instance({ name, version, imports: JSON.parse(imports) as Import[], isScript, readsBody, waits, versionOf, isShared, hasBackground, hasWasm });
         instance.program = this.number;
         instance.peers = this.#instances;
         this.#instances.push(instance);

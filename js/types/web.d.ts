@@ -1254,3 +1254,61 @@ declare module "node:timers/promises";
 declare module "node:tty";
 declare module "node:util/types";
 declare module "node:zlib";
+
+/** A WebAssembly file. The operator must enable it with proxy.wasm_namespaces. */
+declare module "*.wasm" {
+    const compiled: WebAssembly.Module;
+    export default compiled;
+}
+declare module "*.wasm?module" {
+    const compiled: WebAssembly.Module;
+    export default compiled;
+}
+
+/** Exists on routes with a module that imports a .wasm file. It does not compile bytes. */
+declare namespace WebAssembly {
+    type ValueType = "i32" | "i64" | "f32" | "f64" | "externref" | "anyfunc";
+    type ImportExportKind = "function" | "global" | "memory" | "table" | "tag";
+    type Imports = Record<string, Record<string, unknown>>;
+    type Exports = Record<string, any>;
+    class Module {
+        private constructor();
+        static imports(module: Module): { module: string; name: string; kind: ImportExportKind }[];
+        static exports(module: Module): { name: string; kind: ImportExportKind }[];
+        static customSections(module: Module, name: string): ArrayBuffer[];
+    }
+    class Instance {
+        constructor(module: Module, imports?: Imports);
+        readonly exports: Exports;
+    }
+    class Memory {
+        constructor(descriptor: { initial: number; maximum?: number });
+        readonly buffer: ArrayBuffer;
+        grow(pages: number): number;
+    }
+    class Table {
+        constructor(descriptor: { element: "anyfunc" | "externref"; initial: number; maximum?: number }, value?: unknown);
+        readonly length: number;
+        get(index: number): any;
+        set(index: number, value?: unknown): void;
+        grow(count: number, value?: unknown): number;
+    }
+    class Global {
+        constructor(descriptor: { value: ValueType; mutable?: boolean }, value?: unknown);
+        value: any;
+    }
+    class Tag {
+        constructor(type: { parameters: ValueType[] });
+    }
+    class Exception {
+        constructor(tag: Tag, payload: unknown[]);
+        is(tag: Tag): boolean;
+        getArg(tag: Tag, index: number): any;
+    }
+    class CompileError extends Error {}
+    class LinkError extends Error {}
+    class RuntimeError extends Error {}
+    function instantiate(module: Module, imports?: Imports): Promise<Instance>;
+    /** For feature detection: it takes at most 64 KiB. */
+    function validate(bytes: ArrayBuffer | ArrayBufferView): boolean;
+}

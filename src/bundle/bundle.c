@@ -8,6 +8,7 @@
 #include "base/container.h"
 #include "base/mem.h"
 #include "bundle/bundle_output.h"
+#include "bundle/bundle_wasm.h"
 #include "bundle/esbuild.h"
 #include "bundle/import_scan.h"
 #include "bundle/project.h"
@@ -30,6 +31,7 @@ static const char *const OPTIONS[] = {
     "--external:dgate/*",
     "--external:node:*",
     "--external:cloudflare:*",
+    BUNDLE_WASM_OPTION,
     "--alias:process/browser=node:process",
     "--loader:.html=text",
     "--loader:.txt=text",
@@ -190,6 +192,8 @@ static enum need need_of(const struct bundle_request *r)
         if (!module_source_is_reserved(str_of(name)) && !module_source_is_node(str_of(name)) &&
             !is_listed(r, name) && project_has_import(folder, name))
             need = project_is_relative(name) && !is_asset(name) ? NEEDS_FILES : NEEDS_ESBUILD;
+        if (bundle_wasm_is_file(folder, name))
+            need = NEEDS_ESBUILD;
     }
     bundle_settings_finish(&settings);
     json_decref(specifiers);
@@ -358,7 +362,8 @@ static bool run(const struct bundle_job *j, enum need need)
         return j->result->lacks_esbuild;
     if (!bundle_output_check_inputs(j, &inputs))
         return false;
-    const bool imports_only_types = inputs == 1 && !is_transformed(j->request, &j->settings);
+    const bool imports_only_types =
+        inputs == 1 && !is_transformed(j->request, &j->settings) && json_array_size(j->wasm) == 0;
     return imports_only_types || bundle_output_take_code(j);
 }
 
@@ -430,6 +435,7 @@ bool bundle_make(const struct bundle_request *r, struct bundle *ret,
     j.folder = project_join(j.entry, "..");
     j.names = find_names(&j);
     bundle_settings_read(j.folder, &j.settings);
+    j.wasm = json_array();
     j.root = find_root(&j);
     char *lock = project_join(j.root, "package-lock.json"); /* stands for node_modules */
     ret->inputs = json_pack("[o]", json_text_string(str_of(lock)));
@@ -441,6 +447,7 @@ bool bundle_make(const struct bundle_request *r, struct bundle *ret,
     free(lock);
     free(j.scratch);
     free(j.root);
+    json_decref(j.wasm);
     free(j.names);
     free(j.folder);
     free(j.entry);

@@ -14,6 +14,7 @@ struct bundle_job {
     char *root;    /* of the project */
     char *scratch; /* temporary folder for esbuild's output */
     struct bundle_settings settings;
+    json_t *wasm; /* imports of WebAssembly files, once the inputs are checked */
     struct bundle *result;
     struct model_problems *problems;
 };

@@ -7,6 +7,7 @@
 
 #include "base/mem.h"
 #include "bundle/bundle_binary.h"
+#include "bundle/bundle_wasm.h"
 #include "bundle/esbuild.h"
 #include "bundle/project.h"
 #include "bundle/source_map.h"
@@ -186,6 +187,11 @@ bool bundle_output_check_inputs(const struct bundle_job *j, size_t *ret_count)
         if (!str_starts(str_of(file), STR("(disabled):")))
             ok = check_input(j, inputs, file) && ok;
     }
+    bundle_wasm_find_imports(j, meta);
+    for (size_t i = 0; i < json_array_size(j->wasm); i++) {
+        file = json_string_value(json_array_get(j->wasm, i));
+        ok = check_file(j, inputs, file, file) && ok;
+    }
     *ret_count = json_object_size(inputs);
     json_decref(meta);
     return ok;
@@ -244,6 +250,10 @@ bool bundle_output_take_code(const struct bundle_job *j)
     if (map == NULL)
         return false;
     const size_t size = code->len;
+    if (!bundle_wasm_append(j, code)) {
+        json_decref(map);
+        return false;
+    }
     buf_init(&text, OUTPUT_MAX);
     const bool has_map = write_map(j, map, &text) && buf_addf(code, MODULE_SOURCE_MAP_PREFIX) &&
                          base64_encode(code, buf_str(&text)) && buf_addf(code, "\n");
@@ -251,10 +261,12 @@ bool bundle_output_take_code(const struct bundle_job *j)
     if (!has_map) {
         model_problems_add(j->problems, j->request->path, "esbuild's source map is invalid");
     } else if (!ok) {
-        model_problems_add(j->problems, j->request->path,
-                           "the bundle has %zu bytes, and %zu with its source map; at most %d and "
-                           "%d are allowed",
-                           size, code->len, MODULE_SOURCE_CODE_MAX, MODEL_SOURCE_MAX);
+        model_problems_add(
+            j->problems, j->request->path,
+            "the bundle has %zu bytes, and %zu with its source map%s; at most %d and "
+            "%d are allowed",
+            size, code->len, json_array_size(j->wasm) > 0 ? " and compressed WebAssembly" : "",
+            MODULE_SOURCE_CODE_MAX, MODEL_SOURCE_MAX);
     }
     buf_finish(&text);
     json_decref(map);

@@ -9,6 +9,7 @@ struct script_limits script_setup_limits(const struct config_limits *l)
         .wall_ms = (uint64_t)l->module_wall_ms,
         .idle_ms = (uint64_t)l->module_idle_ms,
         .heap_bytes = (uint64_t)l->module_heap_mb * 1024 * 1024,
+        .wasm_bytes = (size_t)l->module_wasm_memory_mb * 1024 * 1024,
         .body_max = (size_t)l->module_body_max,
         .fetches = (uint32_t)l->module_fetches,
         .timers = (uint32_t)l->module_timers,

@@ -1,5 +1,7 @@
 #include "model/module_source.h"
 
+#include "model/module_wasm.h"
+
 /* js/shared/builtin_names.ts has the same list. */
 const char *const module_source_node_modules[] = {
     "assert",
@@ -37,7 +39,7 @@ const char *const module_source_node_modules[] = {
     NULL,
 };
 
-size_t module_source_code_size(struct str source)
+struct str module_source_without_map(struct str source)
 {
     size_t end = source.len;
     while (end > 0 && (source.p[end - 1] == '\n' || source.p[end - 1] == '\r'))
@@ -48,7 +50,17 @@ size_t module_source_code_size(struct str source)
     const struct str line = str_slice(source, begin, end);
     /* In JavaScript, these end a comment too. */
     const bool is_one_line = !str_contains(line, STR("\r")) && !str_contains(line, STR("\xe2\x80"));
-    return str_starts(line, STR("//# sourceMappingURL=data:")) && is_one_line ? begin : source.len;
+    const bool is_map = str_starts(line, STR("//# sourceMappingURL=data:")) && is_one_line;
+    return is_map ? str_slice(source, 0, begin) : source;
+}
+
+size_t module_source_code_size(struct str source)
+{
+    struct str code = module_source_without_map(source);
+    struct module_wasm_file file;
+    while (module_wasm_take(&code, &file))
+        continue;
+    return code.len;
 }
 
 bool module_source_is_node(struct str specifier)

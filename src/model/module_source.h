@@ -5,7 +5,7 @@
 #include "base/str.h"
 
 enum {
-    /* The limit without the source map; MODEL_SOURCE_MAX includes it. */
+    /* The limit without the source map and WebAssembly; MODEL_SOURCE_MAX includes them. */
     MODULE_SOURCE_CODE_MAX = 4 * 1024 * 1024,
     /* The limit before store format 6, which included the source map. */
     MODULE_SOURCE_OLD_MAX = 512 * 1024,
@@ -16,7 +16,9 @@ enum {
 /* An inline source map is the last line: this prefix, then base64. */
 #define MODULE_SOURCE_MAP_PREFIX "//# sourceMappingURL=data:application/json;base64,"
 
-/* Returns the size of a source without its inline source map. */
+struct str module_source_without_map(struct str source);
+
+/* Returns the size of a source without its inline source map and its WebAssembly files. */
 size_t module_source_code_size(struct str source);
 
 /* The Node.js modules that the runtime library has, without "node:". Ends with NULL. */

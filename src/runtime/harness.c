@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/container.h"
+#include "base/mem.h"
 #include "base/time_units.h"
 #include "codec/destination.h"
 #include "common/change_setup.h"
@@ -210,6 +211,7 @@ void harness_open(struct harness *s, const struct config *config)
                                      .http_cache = &s->cache_api.script,
                                      .metrics = &s->metrics.script,
                                      .pubsub = s->pubsub,
+                                     .wasm_namespaces = &config->proxy.wasm_namespaces,
                                      .tool = s->tool != NULL ? on_tool : NULL,
                                      .log = on_log,
                                      .running = on_running,
@@ -268,6 +270,8 @@ struct config *harness_config(const char *file, enum log_level level)
     log_configure(&(struct log_setup){.level = level, .process = "runtime", .to_stderr = true});
     const bool ok =
         config_load(file, &c, &warnings, NULL, &e) == ERR_OK && server_mode_enter(c, &e) == ERR_OK;
+    if (ok && !server_mode_is_on())
+        vec_push(&c->proxy.wasm_namespaces, mem_strdup("*"));
     for (size_t i = 0; i < warnings.n; i++)
         (void)fprintf(stderr, "dgate-runtime: %s\n", warnings.v[i].text);
     if (!ok)

@@ -52,7 +52,8 @@ json_t *trial_load_run(const struct config *c, const json_t *environment,
 {
     const struct script_trial_options options = {.limits = script_setup_limits(&c->limits),
                                                  .bindings = host_bindings_table(),
-                                                 .environment = environment};
+                                                 .environment = environment,
+                                                 .wasm_namespaces = &c->proxy.wasm_namespaces};
     struct err e = {0};
     struct script_trial_export unusable = {0};
     hang_guard_set(HANG_FACTOR * (uint64_t)c->limits.hang_cpu_ms);

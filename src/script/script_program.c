@@ -11,6 +11,7 @@
 #include "model/backends.h"
 #include "model/module_options.h"
 #include "model/module_source.h"
+#include "model/module_wasm.h"
 #include "model/options_schema.h"
 #include "model/policies_rules.h"
 #include "script/compiler/compiler.h"
@@ -95,6 +96,7 @@ static bool add_module(struct script_program *p, struct vm_entry *e, const struc
         JSValueMakeBoolean(ctx, u->is_shared),
         jsvalue_text(ctx, str_of(u->options)),
         JSValueMakeBoolean(ctx, u->has_background),
+        JSValueMakeBoolean(ctx, u->code->wasm != NULL),
     };
     return vm_entry_call(e, REALM_ADD_MODULE, ARRAY_LEN(argv), argv) != NULL;
 }
@@ -262,7 +264,7 @@ static const json_t *options_of(const struct model_route *route, const struct mo
     return options != NULL ? options : json_object_get(m->compiled, "options");
 }
 
-static enum err_code check_compiled(const struct model_route *route,
+static enum err_code check_compiled(const struct script_vm *vm, const struct model_route *route,
                                     const struct model_module *const *modules, size_t count,
                                     struct err *e)
 {
@@ -270,6 +272,10 @@ static enum err_code check_compiled(const struct model_route *route,
         const struct model_module *m = modules[i];
         if (!json_is_string(json_object_get(m->compiled, "js")))
             return err_set(e, ERR_INVALID, "%s: the module has no compiled form", m->name);
+        if (module_wasm_files(m->compiled) != NULL &&
+            !module_wasm_is_allowed(vm->host.wasm_namespaces, str_of(route->ns)))
+            return err_set(e, ERR_INVALID, "%s: " MODULE_WASM_NOT_ALLOWED, m->name,
+                           STR_ARG(str_of(route->ns)));
         /* A later release may give a built-in module an option that is a guard. */
         const char *unknown =
             options_schema_find_unknown(options_schema_of(m->compiled), options_of(route, m));
@@ -359,6 +365,7 @@ static void init_modules(struct script_program *p, const struct model_route *rou
                                mentions(modules[i], STR("watchMessages"));
         p->may_await = p->may_await || mentions(modules[i], STR("async")) ||
                        mentions(modules[i], STR("Promise")) || mentions(modules[i], STR("then"));
+        p->has_wasm |= module_wasm_files(modules[i]->compiled) != NULL;
         p->start_awaits |= compiled_flag(modules[i], "waits");
         p->is_kept |= compiled_flag(modules[i], "runsTests");
         if (u->limits.cpu_ms > p->cpu_ms)
@@ -404,7 +411,7 @@ enum err_code script_program_create(struct script_vm *vm, const struct model_rou
                                     const struct model_module *const *modules, size_t count,
                                     struct script_program **ret, struct err *e)
 {
-    const enum err_code rc = check_compiled(route, modules, count, e);
+    const enum err_code rc = check_compiled(vm, route, modules, count, e);
     if (rc != ERR_OK)
         return rc;
     script_vm_start(vm);

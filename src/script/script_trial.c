@@ -26,7 +26,7 @@ enum err_code script_trial_run(const struct script_trial_options *options,
                                const struct model_module *m, struct script_trial_export *ret,
                                struct err *e)
 {
-    const struct script_host host = {0};
+    const struct script_host host = {.wasm_namespaces = options->wasm_namespaces};
     char *names = options->environment != NULL ? json_dumps(options->environment, 0) : NULL;
     struct loop *loop = loop_create();
     struct script_vm *vm = script_vm_create(loop, &options->limits, &host, options->bindings);

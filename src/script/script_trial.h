@@ -10,6 +10,7 @@ struct script_trial_options {
     struct script_limits limits;
     const struct script_bindings *bindings;
     const json_t *environment; /* array of the variable names that modules see; NULL: unknown */
+    const struct model_strings *wasm_namespaces; /* as in struct script_host */
 };
 
 /* An export that looks like a handler, but does not run. */

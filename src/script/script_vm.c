@@ -16,6 +16,7 @@
 #include "script/jsc/jsc_private.h"
 #include "script/jsc/mmap.h"
 #include "script/jsc/process_memory.h"
+#include "script/jsc/wasm_engine.h"
 #include "script/realm.h"
 #include "script/realm_eviction.h"
 #include "script/script_background.h"
@@ -72,6 +73,7 @@ void script_vm_prepare_process(void)
     (void)setenv("JSC_heapGrowthMaxIncrease", "2", 0);
     (void)JSConfigureSignalForGC(SIGPWR);
     heap_collector_prepare_process();
+    wasm_engine_prepare_process();
     start_jsc_quietly();
     heap_memory_start();
 }

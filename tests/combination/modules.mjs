@@ -1,4 +1,5 @@
 // The modules of the combination test. None changes a body. next() is the same file on another route.
+import { withWasm } from '../e2e/lib/wasm.mjs';
 import { NUMBERED, SERVICES } from './slots.mjs';
 
 export const prelude = (upstream, echoPort) => `
@@ -19,6 +20,16 @@ export const FILTERS = {
             for (const end = Date.now() + 105; !isWarm && Date.now() < end; );
             isWarm = true;
         }`,
+    // Each request has an instance of its own, whose memory it keeps across a wait.
+    wasm: withWasm(`(memory 1) (func (export "swap") (param i32) (result i32)
+        (drop (memory.grow (i32.const 8))) (i32.load (i32.const 70000)) (i32.store (i32.const 70000) (local.get 0)))`, `
+        export async function requestModifier() {
+            const { swap } = (await WebAssembly.instantiate(file)).exports;
+            const mark = Math.floor(Math.random() * 1e9);
+            swap(mark);
+            await nap();
+            if (swap(0) !== mark) throw new Error("foreign memory");
+        }`),
     identify: 'export function requestModifier(c) { c.request().headers.set("X-User", "module"); }',
     readRequest: `export async function requestModifier(c) {
         const body = c.request().readBody();

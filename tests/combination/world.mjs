@@ -76,6 +76,7 @@ export class World {
                 static_dirs: [`*:${this.files}`],
                 geoip_file: this.geoip,
                 allowed_sockets: [`default:127.0.0.1:${upstreams.echoPort}`],
+                wasm_namespaces: ['default'],
                 unix_sockets: [`*:${upstreams.socket}`],
                 access_log: 'json',
                 access_log_file: this.accessLog,
@@ -217,7 +218,7 @@ export class World {
 
     // The comment makes it a new version.
     putModule(r, name, source = MODULES[name], fields = {}) {
-        return this.put(`module/${name}`, { moduleType: 'javascript', background: name === 'socket' || r.odds(0.2), scope: name === 'shared' || name === 'socket' ? 'namespace' : r.pick(['route', 'namespace']), payloadRaw: `${prelude(this.upstreams.http, this.upstreams.echoPort)}\n${source}\n// ${r.below(1e9)}`, ...fields });
+        return this.put(`module/${name}`, { moduleType: 'javascript', background: name === 'socket' || r.odds(0.2), scope: name === 'shared' || name === 'socket' ? 'namespace' : r.pick(['route', 'namespace']), payloadRaw: `${prelude(this.upstreams.http, this.upstreams.echoPort)}\n// ${r.below(1e9)}\n${source}`, ...fields });
     }
 
     putNamespace(policies = {}, modules = []) {

@@ -124,7 +124,7 @@ try {
         await each(async (name) => (expected[name] = await (FAIL_ON_WORKERD.includes(name) ? onNode : onWorkerd)(name, peers, cacheUrl)));
         writeFileSync(EXPECTED, `{\n${Object.keys(expected).sort().map((name) => `"${name}": ${JSON.stringify(expected[name])}`).join(',\n')}\n}\n`);
     } else {
-        await withGateway({ workers: 1 }, async (gateway) => {
+        await withGateway({ workers: 1, proxy: { wasm_namespaces: ['default'] } }, async (gateway) => {
             await gateway.put('namespace', { name: 'default' });
             await each(async (name) => assert.deepEqual(await onGateway(gateway, name, peers), expected[name]), gateway);
         });

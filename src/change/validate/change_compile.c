@@ -8,6 +8,7 @@
 #include "codec/base64.h"
 #include "codec/json/json.h"
 #include "model/module_source.h"
+#include "model/module_wasm.h"
 #include "model/policies.h"
 
 /* Returns true if the JSON text exceeds max bytes. */
@@ -51,6 +52,16 @@ static void check_scheduled(const struct change_compile *c, const struct change_
                          "has no effect: the module does not export scheduled()");
 }
 
+static void check_wasm_size(const struct change_compile *c, const struct change_part *e)
+{
+    const json_int_t bytes = json_integer_value(json_object_get(*compiled_form_of(e), "wasmBytes"));
+    if ((size_t)bytes > c->options->wasm_max)
+        change_check_problem(&c->result->problems, e->path, "payload",
+                             "its WebAssembly files have %lld bytes, and at most %zu are allowed "
+                             "(limits.module_wasm_max)",
+                             (long long)bytes, c->options->wasm_max);
+}
+
 static void on_tried(void *user, const json_t *problems, const struct err *error)
 {
     struct change_compile *c = user;
@@ -72,6 +83,7 @@ static void on_compiled(void *user, json_t *json, struct model_problems *problem
         json_decref(*compiled_form_of(e));
         *compiled_form_of(e) = json;
         check_scheduled(c, e);
+        check_wasm_size(c, e);
         if (is_larger(json, options->compiled_max)) {
             change_check_problem(&c->result->problems, e->path,
                                  e->ref.kind == MODEL_MODULE ? "payload" : compiled_field(e, field),
@@ -102,6 +114,24 @@ static void on_compiled(void *user, json_t *json, struct model_problems *problem
     change_compile_run(c);
 }
 
+/* Returns false, with a problem, for new WebAssembly that the namespace may not use. What was stored
+ * before is compiled, and then cannot load. */
+static bool check_wasm_permission(const struct change_compile *c, const struct change_part *e,
+                                  bool uses_wasm)
+{
+    if (!uses_wasm || c->is_restore || e->resource->was_stored ||
+        module_wasm_is_allowed(c->options->wasm_namespaces, e->ref.ns))
+        return true;
+    change_check_problem(&c->result->problems, e->path, "payload", MODULE_WASM_NOT_ALLOWED,
+                         STR_ARG(e->ref.ns));
+    return false;
+}
+
+static bool has_wasm(struct str source)
+{
+    return module_source_code_size(source) < module_source_without_map(source).len;
+}
+
 /* Gives a module the compiled form of its twin. Returns false if it has none. */
 static bool copy_twin(const struct change_compile *c, const struct change_part *e)
 {
@@ -113,6 +143,7 @@ static bool copy_twin(const struct change_compile *c, const struct change_part *
         return false;
     json_decref(m->compiled);
     m->compiled = json_copy(twin->compiled);
+    (void)check_wasm_permission(c, e, module_wasm_files(m->compiled) != NULL);
     check_scheduled(c, e);
     return true;
 }
@@ -124,13 +155,15 @@ static bool read_source(struct change_compile *c, const struct change_part *e)
     if (!change_part_is(e, CHANGE_PUT, MODEL_MODULE))
         return false;
     buf_init(&c->source, MODEL_SOURCE_MAX);
-    if (base64_decode(&c->source, str_of(e->resource->module.payload), NULL) &&
-        module_source_code_size(buf_str(&c->source)) <= max)
+    if (!base64_decode(&c->source, str_of(e->resource->module.payload), NULL) ||
+        module_source_code_size(buf_str(&c->source)) > max) {
+        change_check_problem(
+            &c->result->problems, e->path, "payload",
+            "is not base64, or decodes to more than %zu bytes (limits.module_source_max)", max);
+    } else if (check_wasm_permission(c, e, has_wasm(buf_str(&c->source)))) {
         return true;
+    }
     buf_finish(&c->source);
-    change_check_problem(
-        &c->result->problems, e->path, "payload",
-        "is not base64, or decodes to more than %zu bytes (limits.module_source_max)", max);
     return false;
 }
 

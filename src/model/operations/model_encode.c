@@ -8,6 +8,7 @@
 #include "model/fields.h"
 #include "model/model.h"
 #include "model/module_source.h"
+#include "model/module_wasm.h"
 #include "model/options_schema.h"
 #include "model/policies.h"
 #include "model/route_match.h"
@@ -188,6 +189,8 @@ static bool has_fraction(const struct fields_field *f, const struct model_resour
 
 static int format_of_modules(const struct model_resource *r)
 {
+    if (r->kind == MODEL_MODULE && module_wasm_files(r->module.compiled) != NULL)
+        return MODULE_WASM_FORMAT;
     const bool has_schema =
         r->kind == MODEL_MODULE && options_schema_of(r->module.compiled) != NULL;
     return has_schema ? OPTIONS_SCHEMA_FORMAT : builtin_modules_format(r);

@@ -12,6 +12,7 @@
 #include "codec/content_coding.h"
 #include "codec/json/json.h"
 #include "script/compiler/compiler_frame.h"
+#include "script/compiler/compiler_wasm.h"
 #include "script/jsc/jsc_private.h"
 #include "script/jsc/jsvalue.h"
 #include "script/jsc/process_memory.h"
@@ -148,6 +149,23 @@ static void handle_request(struct compiler *c, JSObjectRef function, struct str 
     }
 }
 
+static void compile(struct compiler *c, JSObjectRef function, struct buf *request,
+                    struct buf *response)
+{
+    struct err e = {0};
+    json_t *wasm = NULL;
+    if (compiler_wasm_take(c->ctx, request, &wasm, &e) != ERR_OK) {
+        add_failure(response, buf_str(request), false, e.msg);
+        return;
+    }
+    handle_request(c, function, buf_str(request), response);
+    if (wasm != NULL && !compiler_wasm_add(response, wasm)) {
+        buf_clear(response);
+        add_failure(response, buf_str(request), false, "the compiled form is too large");
+    }
+    json_decref(wasm);
+}
+
 int compiler_serve(int fd, const struct compiler_options *options)
 {
     struct compiler c = {0};
@@ -173,7 +191,10 @@ int compiler_serve(int fd, const struct compiler_options *options)
             process_memory_limit_growth(options->memory_bytes);
         limited = true;
         buf_clear(&response);
-        handle_request(&c, function, buf_str(&request), &response);
+        if (validates)
+            handle_request(&c, function, buf_str(&request), &response);
+        else
+            compile(&c, function, &request, &response);
         if (!compiler_frame_write(fd, buf_str(&response)))
             break;
     }

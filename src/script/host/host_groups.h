@@ -22,6 +22,7 @@ extern const struct host_function host_metrics_functions[];
 extern const struct host_function host_quota_functions[];
 extern const struct host_function host_log_fields_functions[];
 extern const struct host_function host_trial_functions[];
+extern const struct host_function host_wasm_functions[];
 extern const struct host_function host_fetch_functions[];
 extern const struct host_function host_websocket_functions[];
 extern const struct host_function host_reject_functions[];

@@ -389,6 +389,17 @@ bool jsvalue_take(JSContextRef ctx, JSValueRef v, struct arena *a, size_t max, s
     return take_text(ctx, v, a, max, ret);
 }
 
+/* JavaScriptCore gives the address of a WebAssembly memory only through a view. */
+static const char *start_of(JSContextRef ctx, JSObjectRef buffer)
+{
+    const char *start = JSObjectGetArrayBufferBytesPtr(ctx, buffer, NULL);
+    if (start != NULL || JSObjectGetArrayBufferByteLength(ctx, buffer, NULL) == 0)
+        return start;
+    JSObjectRef view =
+        JSObjectMakeTypedArrayWithArrayBuffer(ctx, kJSTypedArrayTypeUint8Array, buffer, NULL);
+    return view != NULL ? JSObjectGetTypedArrayBytesPtr(ctx, view, NULL) : NULL;
+}
+
 bool jsvalue_bytes(JSContextRef ctx, JSValueRef v, struct str *ret)
 {
     const JSTypedArrayType type = JSValueGetTypedArrayType(ctx, v, NULL);
@@ -398,13 +409,13 @@ bool jsvalue_bytes(JSContextRef ctx, JSValueRef v, struct str *ret)
     if (object == NULL)
         return false;
     if (type == kJSTypedArrayTypeArrayBuffer) {
-        ret->p = JSObjectGetArrayBufferBytesPtr(ctx, object, NULL);
-        ret->len = JSObjectGetArrayBufferByteLength(ctx, object, NULL);
+        ret->p = start_of(ctx, object);
+        ret->len = ret->p != NULL ? JSObjectGetArrayBufferByteLength(ctx, object, NULL) : 0;
         return true;
     }
     /* JSObjectGetTypedArrayBytesPtr() would return the start of the buffer, not of the view. */
     JSObjectRef buffer = JSObjectGetTypedArrayBuffer(ctx, object, NULL);
-    const char *start = buffer != NULL ? JSObjectGetArrayBufferBytesPtr(ctx, buffer, NULL) : NULL;
+    const char *start = buffer != NULL ? start_of(ctx, buffer) : NULL;
     if (start == NULL) {
         *ret = (struct str){NULL, 0};
         return true;

@@ -496,8 +496,10 @@ static json_t *trial_config_of(const struct config *c)
 {
     json_t *all = config_to_json(c);
     const json_t *keys = json_object_get(all, "keys");
-    json_t *part = json_pack("{s:{s:O, s:O}}", "keys", "limits", json_object_get(keys, "limits"),
-                             "sandbox", json_object_get(keys, "sandbox"));
+    json_t *part =
+        json_pack("{s:{s:O, s:O, s:{s:o}}}", "keys", "limits", json_object_get(keys, "limits"),
+                  "sandbox", json_object_get(keys, "sandbox"), "proxy", "wasm_namespaces",
+                  model_strings_encode(&c->proxy.wasm_namespaces));
     json_decref(all);
     return part;
 }

@@ -13,6 +13,7 @@
 #include "common/script_setup.h"
 #include "config/address.h"
 #include "config/config_schema.h"
+#include "model/module_wasm.h"
 #include "policies/oidc/oidc_console.h"
 #include "policies/policy_table.h"
 #include "process/launch.h"
@@ -109,8 +110,11 @@ static struct admin_shared_state shared_state(const struct control *c)
 static json_t *module_config(void *user, struct str ns)
 {
     const struct control *c = user;
-    (void)ns;
-    return script_setup_config(c->launch->config);
+    json_t *config = script_setup_config(c->launch->config);
+    if (module_wasm_is_allowed(&c->launch->config->proxy.wasm_namespaces, ns))
+        (void)json_object_set_new(json_object_get(config, "proxy"), "wasm_namespaces",
+                                  json_pack("[s]", "*"));
+    return config;
 }
 
 static json_t *module_listeners(void *user)

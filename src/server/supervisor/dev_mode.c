@@ -107,6 +107,7 @@ void dev_mode_apply(struct config *c)
     c->storage = CONFIG_STORAGE_MEMORY;
     c->cluster.enabled = false;
     c->kubernetes.enabled = false;
+    vec_push(&c->proxy.wasm_namespaces, mem_strdup("*"));
     c->workers = 1;
     c->automatic.workers = false;
     if (c->limits.client_connections > CONNECTIONS_MAX)

@@ -201,6 +201,7 @@ void worker_scripts_open(struct worker *w)
     worker_sockets_open(w, &fetch);
     struct script_host host = {.user = w,
                                .environment = &w->launch->config->proxy.module_env,
+                               .wasm_namespaces = &w->launch->config->proxy.wasm_namespaces,
                                .state = script_state,
                                .state_sync = script_state_now,
                                .cache_get = script_cache_get,

@@ -5,6 +5,7 @@ import { after, before, test } from 'node:test';
 import { request, until } from '../lib/gateway.mjs';
 import { filter, moduleObject, policy } from '../lib/ingress.mjs';
 import { gateway, httpRoute, MockCluster, namespace, object, secret, verdict } from '../lib/kubernetes.mjs';
+import { constant, withWasm } from '../lib/wasm.mjs';
 
 const cluster = new MockCluster();
 const { api } = cluster;
@@ -24,7 +25,7 @@ before(async () => {
     const broad = httpRoute('shop/broad', 'blue');
     delete broad.spec.hostnames;
     api.put(broad);
-    await cluster.startPod({ kubernetes: { module_namespaces: ['shop'] } });
+    await cluster.startPod({ kubernetes: { module_namespaces: ['shop'] }, proxy: { wasm_namespaces: ['shop'] } });
 });
 after(() => cluster.remove());
 
@@ -51,6 +52,12 @@ test('a module is missing, invalid, served, kept after a compile or load error, 
     await cluster.serves('m', 'two');
     api.delete('Module', 'shop', 'm');
     await cluster.serves('m', 500);
+});
+
+test('a source carries its WebAssembly file', async () => {
+    const source = withWasm(constant(7), responding('String(new WebAssembly.Instance(file).exports.value())'));
+    api.put(moduleObject('shop/wasm', { source }), route('shop/wasm', filter('Module', 'wasm')));
+    await cluster.serves('wasm', '7');
 });
 
 test('modules run in order, with their ConfigMap, options and Secrets', async () => {

@@ -1,0 +1,58 @@
+#include "bundle/bundle_wasm.h"
+
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "bundle/project.h"
+#include "codec/json/json.h"
+#include "config/file_text.h"
+#include "model/module_source.h"
+#include "model/module_wasm.h"
+
+bool bundle_wasm_is_file(const char *folder, const char *specifier)
+{
+    char *path = mem_dup(specifier, str_index(str_of(specifier), '?', 0));
+    const bool found = str_ends(str_of(path), STR(".wasm")) && project_has_import(folder, path);
+    free(path);
+    return found;
+}
+
+void bundle_wasm_find_imports(const struct bundle_job *j, const json_t *meta)
+{
+    json_t *seen = json_object();
+    const char *file = NULL;
+    const json_t *output = NULL;
+    json_object_foreach(json_object_get(meta, "outputs"), file, output)
+    {
+        const json_t *imports = json_object_get(output, "imports");
+        for (size_t i = 0; i < json_array_size(imports); i++) {
+            json_t *path = json_object_get(json_array_get(imports, i), "path");
+            const char *name = json_string_value(path);
+            if (!str_ends(str_of(name), STR(".wasm")) || json_object_get(seen, name) != NULL ||
+                (name[0] != '/' && !project_is_relative(name)))
+                continue;
+            (void)json_object_set_new(seen, name, json_true());
+            (void)json_array_append(j->wasm, path);
+        }
+    }
+    json_decref(seen);
+}
+
+bool bundle_wasm_append(const struct bundle_job *j, struct buf *code)
+{
+    bool ok = true;
+    for (size_t i = 0; ok && i < json_array_size(j->wasm); i++) {
+        const char *name = json_string_value(json_array_get(j->wasm, i));
+        char *path = project_join(j->folder, name);
+        struct err e = {0};
+        struct buf binary;
+        buf_init(&binary, MODULE_SOURCE_WASM_MAX);
+        ok = file_text_read(path, &binary, &e) == ERR_OK &&
+             module_wasm_write(code, str_of(name), buf_str(&binary), &e) == ERR_OK;
+        if (!ok)
+            model_problems_add(j->problems, j->request->path, "cannot bundle %s: %s", name, e.msg);
+        buf_finish(&binary);
+        free(path);
+    }
+    return ok;
+}

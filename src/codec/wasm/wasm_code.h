@@ -1,0 +1,14 @@
+/* WebAssembly function instrumentation. Internal to codec/wasm/. */
+#ifndef CODEC_WASM_WASM_CODE_H
+#define CODEC_WASM_WASM_CODE_H
+
+#include "codec/wasm/wasm_rewrite.h"
+
+/* Reads an entry of the code section, and writes it with its checks. */
+void wasm_code_function(struct wasm_rewrite *w, struct buf *out, uint32_t params);
+
+/* Write the code section's entries of enum wasm_rewrite_helper, and the global that they use. */
+void wasm_code_put_helpers(struct wasm_rewrite *w, struct buf *out);
+void wasm_code_put_fuel(struct wasm_rewrite *w, struct buf *out);
+
+#endif
