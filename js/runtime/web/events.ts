@@ -52,55 +52,59 @@ function call(callback: Callback, target: EventTarget, event: Event, onResult: O
 let isEvent: (value: unknown) => value is Event;
 let dispatch: (event: Event, target: EventTarget, isTrusted: boolean, onResult?: OnResult) => boolean;
 
+// The engine keeps six fields in an object, and needs further allocations for more. Each WebSocket message is an event.
+const enum Flag {
+    Bubbles = 1,
+    Cancelable = 2,
+    Composed = 4,
+    Trusted = 8,
+    Stopped = 16,
+    StoppedNow = 32,
+    Canceled = 64,
+    Passive = 128,
+    Dispatched = 256,
+}
+
 export class Event {
     #type: string;
-    #bubbles: boolean;
-    #cancelable: boolean;
-    readonly #composed: boolean;
+    #flags = 0;
     readonly #timeStamp = performance.now();
     #target: EventTarget | null = null;
-    #currentTarget: EventTarget | null = null;
-    #isTrusted = false;
-    #isStopped = false;
-    #isStoppedNow = false;
-    #isCanceled = false;
-    #isPassive = false;
-    #isDispatched = false;
 
     constructor(...args: [type?: unknown, init?: EventInit | null]) {
         if (args.length === 0) throw new TypeError("an event needs a type");
-        const init = requireDictionary(args[1]) as EventInit;
+        const init = args[1] === undefined ? undefined : (requireDictionary(args[1]) as EventInit);
         this.#type = `${args[0] as string}`;
-        this.#bubbles = Boolean(init.bubbles);
-        this.#cancelable = Boolean(init.cancelable);
-        this.#composed = Boolean(init.composed);
+        if (init !== undefined) this.#flags = (init.bubbles ? Flag.Bubbles : 0) | (init.cancelable ? Flag.Cancelable : 0) | (init.composed ? Flag.Composed : 0);
     }
 
     static {
         isEvent = (value): value is Event => typeof value === "object" && value !== null && #type in value;
         dispatch = (event, target, isTrusted, onResult) => {
-            if (event.#isDispatched) throw domException("InvalidStateError", "the event is already being dispatched");
-            event.#isTrusted = isTrusted;
-            event.#isDispatched = true;
-            event.#target = event.#currentTarget = target;
+            if (event.#has(Flag.Dispatched)) throw domException("InvalidStateError", "the event is already being dispatched");
+            event.#flags = (event.#flags & ~Flag.Trusted) | Flag.Dispatched | (isTrusted ? Flag.Trusted : 0);
+            event.#target = target;
             const listeners = listenersOf(target);
             event.#tellAll(listeners, true, target, onResult);
             event.#tellAll(listeners, false, target, onResult);
-            event.#currentTarget = null;
-            event.#isDispatched = event.#isStopped = event.#isStoppedNow = false;
-            return !event.#isCanceled;
+            event.#flags &= ~(Flag.Dispatched | Flag.Stopped | Flag.StoppedNow);
+            return !event.#has(Flag.Canceled);
         };
     }
 
+    #has(flag: Flag): boolean {
+        return (this.#flags & flag) !== 0;
+    }
+
     #tellAll(listeners: Listener[], capture: boolean, target: EventTarget, onResult: OnResult | undefined): void {
-        if (this.#isStopped) return;
-        for (let i = 0; i < listeners.length && !this.#isStoppedNow; i++) {
+        if (this.#has(Flag.Stopped)) return;
+        for (let i = 0; i < listeners.length && !this.#has(Flag.StoppedNow); i++) {
             const listener = listeners[i] as Listener;
             if (listener.capture !== capture || listener.type !== this.#type || listener.removed) continue;
             if (listener.once) removeListener(target, listener);
-            this.#isPassive = listener.passive;
+            if (listener.passive) this.#flags |= Flag.Passive;
             call(listener.callback, target, this, onResult);
-            this.#isPassive = false;
+            this.#flags &= ~Flag.Passive;
         }
     }
 
@@ -117,31 +121,31 @@ export class Event {
     }
 
     get currentTarget(): EventTarget | null {
-        return this.#currentTarget;
+        return this.#has(Flag.Dispatched) ? this.#target : null;
     }
 
     get eventPhase(): number {
-        return this.#isDispatched ? PHASES.AT_TARGET : PHASES.NONE;
+        return this.#has(Flag.Dispatched) ? PHASES.AT_TARGET : PHASES.NONE;
     }
 
     get bubbles(): boolean {
-        return this.#bubbles;
+        return this.#has(Flag.Bubbles);
     }
 
     get cancelable(): boolean {
-        return this.#cancelable;
+        return this.#has(Flag.Cancelable);
     }
 
     get composed(): boolean {
-        return this.#composed;
+        return this.#has(Flag.Composed);
     }
 
     get defaultPrevented(): boolean {
-        return this.#isCanceled;
+        return this.#has(Flag.Canceled);
     }
 
     get isTrusted(): boolean {
-        return this.#isTrusted;
+        return this.#has(Flag.Trusted);
     }
 
     get timeStamp(): number {
@@ -149,7 +153,7 @@ export class Event {
     }
 
     get returnValue(): boolean {
-        return !this.#isCanceled;
+        return !this.#has(Flag.Canceled);
     }
 
     set returnValue(value: unknown) {
@@ -157,36 +161,34 @@ export class Event {
     }
 
     get cancelBubble(): boolean {
-        return this.#isStopped;
+        return this.#has(Flag.Stopped);
     }
 
     set cancelBubble(value: unknown) {
-        if (value) this.#isStopped = true;
+        if (value) this.#flags |= Flag.Stopped;
     }
 
     composedPath(): EventTarget[] {
-        return this.#currentTarget === null ? [] : [this.#currentTarget];
+        return this.#has(Flag.Dispatched) ? [this.#target as EventTarget] : [];
     }
 
     preventDefault(): void {
-        if (this.#cancelable && !this.#isPassive) this.#isCanceled = true;
+        if (this.#has(Flag.Cancelable) && !this.#has(Flag.Passive)) this.#flags |= Flag.Canceled;
     }
 
     stopPropagation(): void {
-        this.#isStopped = true;
+        this.#flags |= Flag.Stopped;
     }
 
     stopImmediatePropagation(): void {
-        this.#isStopped = this.#isStoppedNow = true;
+        this.#flags |= Flag.Stopped | Flag.StoppedNow;
     }
 
     initEvent(type?: unknown, bubbles?: unknown, cancelable?: unknown): void {
-        if (this.#isDispatched) return;
+        if (this.#has(Flag.Dispatched)) return;
         this.#type = `${type as string}`;
-        this.#bubbles = Boolean(bubbles);
-        this.#cancelable = Boolean(cancelable);
+        this.#flags = (this.#flags & Flag.Composed) | (bubbles ? Flag.Bubbles : 0) | (cancelable ? Flag.Cancelable : 0);
         this.#target = null;
-        this.#isTrusted = this.#isStopped = this.#isStoppedNow = this.#isCanceled = false;
     }
 }
 

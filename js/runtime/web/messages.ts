@@ -13,21 +13,28 @@ interface MessageEventInit {
     ports?: Iterable<MessagePort>;
 }
 
-const NO_PORTS = Object.freeze([]);
+const DEFAULTS = { origin: "", lastEventId: "", ports: Object.freeze<MessagePort[]>([]) };
+
+export let messageEvent: (data: unknown) => MessageEvent;
 
 export class MessageEvent extends Event {
-    readonly #data: unknown;
-    readonly #origin: string;
-    readonly #lastEventId: string;
-    readonly #ports: readonly MessagePort[];
+    #data: unknown = null;
+    readonly #rest = DEFAULTS;
 
     constructor(...args: [type?: unknown, init?: MessageEventInit | null]) {
         super(...(args as [unknown]));
-        const { data = null, origin = "", lastEventId = "", ports } = args[1] ?? {};
+        if (args[1] === undefined || args[1] === null) return;
+        const { data = null, origin = "", lastEventId = "", ports = [] } = args[1];
         this.#data = data;
-        this.#origin = String(origin);
-        this.#lastEventId = String(lastEventId);
-        this.#ports = ports === undefined ? NO_PORTS : Object.freeze([...ports]);
+        this.#rest = { origin: String(origin), lastEventId: String(lastEventId), ports: Object.freeze([...ports]) };
+    }
+
+    static {
+        messageEvent = (data) => {
+            const event = new MessageEvent("message");
+            event.#data = data;
+            return event;
+        };
     }
 
     get data(): unknown {
@@ -35,11 +42,11 @@ export class MessageEvent extends Event {
     }
 
     get origin(): string {
-        return this.#origin;
+        return this.#rest.origin;
     }
 
     get lastEventId(): string {
-        return this.#lastEventId;
+        return this.#rest.lastEventId;
     }
 
     get source(): null {
@@ -47,7 +54,7 @@ export class MessageEvent extends Event {
     }
 
     get ports(): readonly MessagePort[] {
-        return this.#ports;
+        return this.#rest.ports;
     }
 }
 

@@ -15,7 +15,7 @@ import { PairEnd } from "../websocket/pair_end";
 import { Blob, blobBytes } from "./blob";
 import { domException } from "./dom_exception";
 import { EventTarget, Event, fireEvent } from "./events";
-import { MessageEvent } from "./messages";
+import { messageEvent } from "./messages";
 import type { Response } from "./response";
 import { CloseEvent, ErrorEvent } from "./websocket_events";
 
@@ -157,7 +157,7 @@ export class WebSocket extends EventTarget {
             message: (message) => {
                 if (this.#hasCalledClose) return;
                 const data = this.#givesBlobs && typeof message !== "string" ? new Blob([message]) : message;
-                fireEvent(this, new MessageEvent("message", { data }), keep);
+                fireEvent(this, messageEvent(data), keep);
             },
             closed: (ending) => this.#end(ending, ending.wasClean || ending.reason === "" ? undefined : new Error(ending.reason)),
         });
