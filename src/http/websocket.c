@@ -25,6 +25,7 @@ struct websocket {
     struct buf queue;
     size_t frame_left; /* bytes at the front of queue that complete a frame */
     uint64_t active_ms;
+    struct websocket_summary summary;
     bool is_closing;  /* the close frame is queued, or the exchange is gone */
     bool has_closed;  /* the former */
     bool is_detached; /* no exchange will follow */
@@ -153,6 +154,7 @@ void websocket_close(struct websocket *ws, uint16_t code, struct str reason)
     reason = utf8_cut(reason, sizeof(payload) - 2);
     if (reason.len > 0)
         memcpy(payload + 2, reason.p, reason.len);
+    ws->summary.own_code = ws->summary.peer_code == 0 ? code : 0;
     ws->is_closing = ws->has_closed = true;
     put_frame(ws, WEBSOCKET_CLOSE,
               (struct str){payload, code == WEBSOCKET_NO_CODE ? 0 : 2 + reason.len});
@@ -198,6 +200,12 @@ void websocket_drop_slow(struct websocket *ws)
     fail(ws, WEBSOCKET_TRY_LATER, "the peer reads too slowly");
 }
 
+static void count_sent(struct websocket *ws)
+{
+    ws->options.stats->sent++;
+    ws->summary.sent++;
+}
+
 bool websocket_send(struct websocket *ws, enum websocket_opcode opcode, struct str data)
 {
     if (ws->queue.len > ws->options.queue_max)
@@ -205,7 +213,8 @@ bool websocket_send(struct websocket *ws, enum websocket_opcode opcode, struct s
     if (ws->is_closing)
         return false;
     ws->active_ms = loop_now_ms(ws->loop);
-    ws->options.stats->sent += opcode <= WEBSOCKET_BINARY;
+    if (opcode != WEBSOCKET_PONG)
+        count_sent(ws);
     put_frame(ws, opcode, data);
     if (ws->queue.len > 0 && !settle_budget(ws))
         fail_for_memory(ws);
@@ -219,7 +228,7 @@ bool websocket_send_frame(struct websocket *ws, struct str frame)
                               str_skip(frame, websocket_frame_header_length(frame.p)));
     }
     ws->active_ms = loop_now_ms(ws->loop);
-    ws->options.stats->sent++;
+    count_sent(ws);
     exchange_send_data(ws->x, frame);
     return true;
 }
@@ -275,8 +284,10 @@ static bool report_close(struct websocket *ws, struct websocket_message end,
     ws->borrowed.len = 0;
     buf_finish(&ws->in);
     websocket_frame_parser_finish(&ws->parser);
-    if (end.ending == WEBSOCKET_CLEAN)
+    if (end.ending == WEBSOCKET_CLEAN) {
+        ws->summary.peer_code = end.code;
         websocket_close(ws, end.code, end.data);
+    }
     if (!ws->is_closing && ws->x != NULL)
         timeout_set(&ws->timer, CLOSE_TIMEOUT_MS);
     ws->is_closing = true;
@@ -321,6 +332,7 @@ bool websocket_receive(struct websocket *ws, struct websocket_message *ret)
         } else if (e.opcode != WEBSOCKET_PONG && !ws->has_closed && ws->events != NULL) {
             end_stall_watch(ws);
             ws->options.stats->received++;
+            ws->summary.received++;
             *ret = (struct websocket_message){.opcode = e.opcode, .data = e.data};
             return true;
         }
@@ -551,6 +563,11 @@ bool websocket_is_connecting(const struct websocket *ws)
 uint64_t websocket_active_ms(const struct websocket *ws)
 {
     return ws->active_ms;
+}
+
+const struct websocket_summary *websocket_summary(const struct websocket *ws)
+{
+    return &ws->summary;
 }
 
 void websocket_watch(struct websocket *ws, struct websocket_watcher *w)

@@ -98,6 +98,15 @@ bool websocket_is_connecting(const struct websocket *ws);
 /* Returns when data was last sent or received, by loop_now_ms(). */
 uint64_t websocket_active_ms(const struct websocket *ws);
 
+/* The history of a connection. A code is 0 if there was no such close frame. */
+struct websocket_summary {
+    uint64_t received; /* messages */
+    uint64_t sent;
+    uint16_t own_code; /* 0 too if the peer closed first */
+    uint16_t peer_code;
+};
+const struct websocket_summary *websocket_summary(const struct websocket *ws);
+
 /* An observer. on_end is called once, from websocket_release(), with the node unlinked. Remove the
  * node to stop watching. */
 struct websocket_watcher {

@@ -12,6 +12,7 @@
 #include "proxy/diagnose/request_failure.h"
 #include "proxy/modules/module_call.h"
 #include "proxy/modules/module_subrequest.h"
+#include "proxy/modules/module_websocket.h"
 #include "proxy/proxy_error.h"
 
 enum {
@@ -495,6 +496,8 @@ void trace_recording_end(struct proxy_request *r)
     s.status = r->response.status;
     s.outcome = r->abort_reason != NULL ? "aborted" : "sent";
     s.detail = str_of(r->abort_reason);
+    if (r->flow.is_websocket && r->response.tunnel)
+        (void)!module_websocket_describe(r, &t->arena, &s.detail);
     add(t, &s);
 }
 

@@ -4,8 +4,10 @@
 
 #include <stdlib.h>
 
+#include "base/hmap.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/vec.h"
 #include "catalog/catalog_canary.h"
 #include "catalog/catalog_route.h"
 #include "http/websocket.h"
@@ -27,13 +29,22 @@ struct module_websocket {
     struct proxy_request *request;
     struct websocket *client;   /* held; may be NULL */
     struct websocket *upstream; /* likewise */
-    struct ilist_node node;     /* in module_websockets.open, until it is told to reconnect */
+    struct group *group;        /* NULL: it is not open, or was told to reconnect */
+    struct ilist_node node;
     const struct exchange_events *proxy_events; /* of the client's exchange; NULL: not replaced */
+};
+
+/* The open connections of one program. It is never empty. */
+struct group {
+    struct hmap_node node;
+    uintptr_t program; /* the key */
+    struct ilist members;
+    size_t count;
 };
 
 struct module_websockets {
     struct proxy *proxy;
-    struct ilist open;
+    struct hmap groups;
     size_t batch; /* 0: the last check left nothing to close */
     struct timeout timer;
 };
@@ -57,33 +68,72 @@ static void close_both(const struct module_websocket *w, uint16_t code, struct s
         websocket_close(w->upstream, WEBSOCKET_GOING_AWAY, reason);
 }
 
+static void leave_group(struct module_websocket *w)
+{
+    struct group *g = w->group;
+    w->group = NULL;
+    ilist_remove(&w->node);
+    if (g == NULL || --g->count > 0)
+        return;
+    hmap_remove(&w->request->proxy->websockets->groups, &g->node);
+    free(g);
+}
+
+static struct module_websocket *first_of(const struct group *g)
+{
+    return container_of(g->members.head.next, struct module_websocket, node);
+}
+
 static void on_check(struct timeout *t)
 {
     struct module_websockets *all = container_of(t, struct module_websockets, timer);
     const size_t batch = all->batch > 0 ? all->batch : BATCH_MIN;
+    struct {
+        VEC_OF(struct module_websocket *);
+    } closing = {0};
     size_t due = 0;
-    ilist_for_each_safe (n, next, &all->open) {
-        const struct module_websocket *w = container_of(n, struct module_websocket, node);
-        if ((!all->proxy->is_draining && !is_outdated(w->request)) || ++due > batch)
+    hmap_for_each (n, &all->groups) {
+        const struct group *g = container_of(n, struct group, node);
+        if (!all->proxy->is_draining && !is_outdated(first_of(g)->request))
             continue;
-        ilist_remove(n);
-        close_both(w, WEBSOCKET_RESTART, STR("restarting"));
+        due += g->count;
+        for (struct ilist_node *m = g->members.head.next;
+             m != &g->members.head && closing.n < batch; m = m->next)
+            vec_push(&closing, container_of(m, struct module_websocket, node));
     }
+    for (size_t i = 0; i < closing.n; i++) {
+        leave_group(closing.v[i]);
+        close_both(closing.v[i], WEBSOCKET_RESTART, STR("restarting"));
+    }
+    vec_finish(&closing);
     all->batch = due <= batch ? 0 : due / BATCHES > batch ? due / BATCHES : batch;
-    if (!ilist_empty(&all->open))
+    if (all->groups.count > 0)
         timeout_set(t, all->batch > 0 ? BATCH_INTERVAL_MS : CHECK_INTERVAL_MS);
 }
 
-static void watch(struct module_websocket *w)
+static struct group *group_of(struct module_websockets *all, uintptr_t program)
+{
+    struct hmap_node *n = hmap_get(&all->groups, (struct str){(char *)&program, sizeof(program)});
+    if (n != NULL)
+        return container_of(n, struct group, node);
+    struct group *g = mem_alloc(sizeof(*g));
+    g->program = program;
+    ilist_init(&g->members);
+    hmap_add(&all->groups, &g->node, (struct str){(char *)&g->program, sizeof(program)});
+    return g;
+}
+
+static void join_group(struct module_websocket *w)
 {
     struct proxy *p = w->request->proxy;
     if (p->websockets == NULL) {
         p->websockets = mem_alloc(sizeof(*p->websockets));
         p->websockets->proxy = p;
-        ilist_init(&p->websockets->open);
         timeout_init(&p->websockets->timer, p->loop, on_check);
     }
-    ilist_push(&p->websockets->open, &w->node);
+    w->group = group_of(p->websockets, (uintptr_t)w->request->program);
+    w->group->count++;
+    ilist_push(&w->group->members, &w->node);
     if (!timeout_is_set(&p->websockets->timer))
         timeout_set(&p->websockets->timer, CHECK_INTERVAL_MS);
 }
@@ -96,8 +146,10 @@ void module_websocket_drain(struct proxy *p)
 
 void module_websocket_stop(struct proxy *p)
 {
-    if (p->websockets != NULL)
-        timeout_finish(&p->websockets->timer);
+    if (p->websockets == NULL)
+        return;
+    timeout_finish(&p->websockets->timer);
+    hmap_finish(&p->websockets->groups);
     free(p->websockets);
 }
 
@@ -265,7 +317,7 @@ void module_websocket_open(struct proxy_request *r)
     struct module_websocket *w = r->modules->websocket;
     w->proxy_events = r->down->events;
     r->down->events = &events;
-    watch(w);
+    join_group(w);
     websocket_attach(w->client, r->down);
 }
 
@@ -286,6 +338,18 @@ enum proxy_action module_websocket_relay(struct proxy_request *r)
     return PROXY_SUSPEND;
 }
 
+bool module_websocket_describe(const struct proxy_request *r, struct arena *a, struct str *ret)
+{
+    const struct websocket_summary *s = websocket_summary(r->modules->websocket->client);
+    const unsigned code = s->own_code != 0 ? s->own_code : s->peer_code;
+    return arena_printf(a, ret, "WebSocket messages: %llu received, %llu sent; %s with %u",
+                        (unsigned long long)s->received, (unsigned long long)s->sent,
+                        s->own_code != 0 ? "the gateway closed"
+                        : code != 0      ? "the client closed"
+                                         : "lost",
+                        code != 0 ? code : WEBSOCKET_ABNORMAL);
+}
+
 void module_websocket_report(void *user, const char *error)
 {
     struct proxy_request *r = user;
@@ -302,7 +366,7 @@ void module_websocket_finish(struct proxy_request *r)
     struct module_websocket *w = r->modules->websocket;
     r->modules->websocket = NULL;
     r->flow.is_websocket = false;
-    ilist_remove(&w->node);
+    leave_group(w);
     if (w->proxy_events != NULL)
         r->down->events = w->proxy_events;
     if (w->client != NULL) {

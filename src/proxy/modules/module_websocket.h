@@ -25,6 +25,10 @@ void module_websocket_open(struct proxy_request *r);
 /* Step RELAY of such a request: handles the idle timeout. */
 enum proxy_action module_websocket_relay(struct proxy_request *r);
 
+/* Describes the client's connection for a trace. Returns false if a is full. */
+bool module_websocket_describe(const struct proxy_request *r, struct arena *a, struct str *ret)
+    __attribute__((warn_unused_result));
+
 /* Ends the request's use of both connections. Requires r->modules->websocket. */
 void module_websocket_finish(struct proxy_request *r);
 

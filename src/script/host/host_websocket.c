@@ -41,6 +41,12 @@ static struct host_websocket *socket_of(struct ilist_node *n)
     return p->kind == &kind ? container_of(p, struct host_websocket, pending) : NULL;
 }
 
+/* A background may move to another program, which frees the modules of the previous one. */
+static struct script_module *module_of(const struct host_websocket *h)
+{
+    return h->run->is_background ? h->run->module : h->module;
+}
+
 static struct host_websocket *find(const struct script_run *r, double id)
 {
     if (r == NULL)
@@ -101,7 +107,7 @@ static bool must_block(const struct host_websocket *h)
         if (websocket_is_connecting(other->ws) ? h->is_upstream : websocket_queued(other->ws) > 0)
             return true;
     }
-    return is_single && websocket_queued(h->ws) > h->module->limits.body_max / 2;
+    return is_single && websocket_queued(h->ws) > module_of(h)->limits.body_max / 2;
 }
 
 static bool may_deliver(struct host_websocket *h)
@@ -131,7 +137,7 @@ static void deliver(struct host_websocket *h)
     if (!websocket_receive(h->ws, &m))
         return;
     if (!r->calling) {
-        r->module = h->module;
+        r->module = module_of(h);
         r->fetch_count = 0;
     }
     if (m.opcode == WEBSOCKET_CLOSE) {
@@ -212,7 +218,7 @@ static void on_pause_timeout(struct timeout *t)
     (void)snprintf(text, sizeof(text),
                    "%s: a WebSocket waited %llu ms for accept(), or for the promise of a "
                    "watchMessages() callback (limit wall)",
-                   h->module->name, (unsigned long long)h->module->limits.wall_ms);
+                   module_of(h)->name, (unsigned long long)module_of(h)->limits.wall_ms);
     h->run->vm->limit_hits[SCRIPT_LIMIT_WALL]++;
     report(h->run, text);
     websocket_close(h->ws, WEBSOCKET_INTERNAL_ERROR, STR("module timed out"));
@@ -238,7 +244,7 @@ static void set_paused(struct host_websocket *h, bool is_paused)
 {
     h->is_paused = is_paused;
     if (is_paused) {
-        timeout_set(&h->pause, h->module->limits.wall_ms);
+        timeout_set(&h->pause, module_of(h)->limits.wall_ms);
         return;
     }
     timeout_clear(&h->pause);
@@ -342,7 +348,7 @@ static JSValueRef send_message(JSContextRef ctx, JSObjectRef function, JSObjectR
     const struct host_websocket *h = socket_in(ctx, argc, argv);
     if (h == NULL || argc < 3)
         return JSValueMakeUndefined(ctx);
-    const size_t max = h->module->limits.body_max;
+    const size_t max = module_of(h)->limits.body_max;
     const bool is_text = JSValueIsString(ctx, argv[2]);
     struct str data = {0};
     struct buf text;

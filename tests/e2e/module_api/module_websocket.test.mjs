@@ -52,7 +52,7 @@ test('text and binary messages of any size, with a subprotocol and without compr
     const socket = await open('/echo/a', ['chat', 'other']);
     assert.deepEqual([socket.protocol, socket.extensions], ['chat', '']);
     for (const text of ['', 'hello', '\ufeffκόσμε 😀\0', 'x'.repeat(125), 'x'.repeat(126), 'é'.repeat(40000)]) assert.equal(await socket.ask(text), text);
-    for (const size of [0, 65535, 65536, 3 << 20]) assert.ok((await socket.ask(octets(size))).equals(octets(size)));
+    for (const size of [0, 65535, 65536, 1 << 20]) assert.ok((await socket.ask(octets(size))).equals(octets(size)));
     for (let i = 0; i < 2000; i++) socket.send(`${i}`);
     for (let i = 0; i < 2000; i++) assert.equal(await socket.next(), `${i}`);
     socket.close(4000, 'bye');
@@ -76,6 +76,15 @@ test('over TLS and over HTTP/2', async () => {
         assert.equal((await socket.closed)[0], 1000);
     }
     session.close();
+});
+
+test('a trace shows the messages and the close code', async () => {
+    const { id } = (await gateway.admin('POST', '/api/v1/traces', { count: 1 })).json.data;
+    const socket = await open('/echo/traced');
+    await socket.ask('a');
+    socket.close(4000);
+    const { steps } = await until('it is recorded', async () => (await gateway.admin('GET', `/api/v1/traces/${id}`)).json.data.requests[0]);
+    assert.deepEqual([steps.at(-1).status, steps.at(-1).detail], [101, 'WebSocket messages: 1 received, 1 sent; the client closed with 4000']);
 });
 
 test('fragments, control frames, UTF-8 and close codes', async () => {

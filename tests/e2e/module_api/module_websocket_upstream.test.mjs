@@ -180,3 +180,17 @@ test('the limit fetches starts over with each message', async () => {
     for (let i = 0; i < 3; i++) assert.equal(await socket.ask('m'), '404');
     socket.close();
 });
+
+test('a socket of a background timer lasts as long as the module instance', async () => {
+    const source = (version) => `let last = "none";
+        setTimeout(() => { new WebSocket(UP + "/feed/${version}").onmessage = (e) => (last = e.data); }, 0);
+        ${program('return new Response(last);')}`;
+    await serve('feed', source(1), {}, { background: true });
+    await get('/feed/a');
+    const peer = await until('it has connected', () => server.sockets.get('/feed/1'));
+    peer.send('price');
+    await until('the module has it', async () => (await get('/feed/a')).text === 'price');
+    await serve('feed', source(2), {}, { background: true });
+    await get('/feed/a');
+    assert.equal((await peer.closed)[0], 1001);
+});
