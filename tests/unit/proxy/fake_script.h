@@ -5,6 +5,7 @@
 
 #include "base/mem.h"
 #include "base/now.h"
+#include "http/websocket_stats.h"
 #include "script/script_clock.h"
 #include "script/script_reload.h"
 #include "testing.h"
@@ -108,6 +109,13 @@ struct script_clock *script_vm_clock(struct script_vm *vm)
     static struct script_clock clock;
     (void)vm;
     return &clock;
+}
+
+const struct websocket_stats *script_vm_websocket_stats(const struct script_vm *vm)
+{
+    static const struct websocket_stats none;
+    (void)vm;
+    return &none;
 }
 
 const struct body_budget *script_vm_values(const struct script_vm *vm)
@@ -220,6 +228,12 @@ const json_t *script_program_unread_types(const struct script_program *p)
 bool script_program_reads_response_body(const struct script_program *p)
 {
     return p->snapshot.reads_response_body;
+}
+
+bool script_program_may_read_messages(const struct script_program *p)
+{
+    (void)p;
+    return false;
 }
 
 bool script_program_may_retry(const struct script_program *p)
