@@ -16,7 +16,7 @@ export DGATE_BIN ?= $(abspath $(BUILD))/bin
 .PHONY: all release fast dev run test e2e lint fuzz fuzz-targets soak soak-cluster test-cluster interop bench format clean help
 .PHONY: interop-packages interop-llama interop-collector test-kubernetes test-kubernetes-slow bench-kubernetes test-arm64 test-mixed install uninstall types deb image test-packages
 .PHONY: dist test-dist deps-acceptance deps-arm64 test-instructions deps-instructions
-.PHONY: test-slow sanitized test-sanitized test-sanitized-short test-mixed-older test-databases deps-databases release-check
+.PHONY: test-slow sanitized test-sanitized test-sanitized-short test-mixed-older test-databases deps-databases release-check lint-all
 .PHONY: deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs docs
 
 all: release ## build the release into build/bin
@@ -74,6 +74,9 @@ lint: deps-lint release ## run all static checks, continuing after a failure
 	    echo "tools/$$gate"; tools/$$gate || failed="$$failed $${gate%% *}"; done; \
 	if [ -n "$$failed" ]; then echo "lint: FAILED:$$failed"; exit 1; fi; echo "lint: all gates passed"
 
+lint-all: lint ## the same, with clang-tidy on unchanged files too
+	tools/check-tidy --all
+
 fuzz: fuzz-targets ## fuzz every target for FUZZ_SECONDS (60)
 	tools/fuzz $(FUZZ_SECONDS)
 
@@ -107,7 +110,7 @@ test-mixed-older: deps-test release ## the same for the release before it
 	@tools/released f6f50a2 >/dev/null
 	UPGRADE_FROM=f6f50a2 tools/test-e2e tests/mixed/upgrade.test.mjs tests/mixed/f6f50a2/*.test.mjs
 
-release-check: test-slow test-databases test-dist test-packages test-mixed-older test-sanitized soak soak-cluster test-kubernetes-slow interop-collector interop-llama interop-packages test-arm64 ## run the slow suites that CI leaves out (hours; needs root, Go and micromamba)
+release-check: test-slow test-databases test-dist test-packages test-mixed-older test-sanitized soak soak-cluster test-kubernetes-slow interop-collector interop-llama interop-packages test-arm64 lint-all ## run the slow suites that CI leaves out (hours; needs root, Go and micromamba)
 
 test-databases: deps-databases release ## run database clients in modules against PostgreSQL, Redis, MariaDB and OpenLDAP (needs npm)
 	tools/test-e2e tests/databases/*.test.mjs
