@@ -187,6 +187,9 @@ static void add_endpoints(const struct backend *b)
     }
     const char *target = kube_run_format(b->t, "%s/%s%s%s", g->ns, g->name,
                                          port_name[0] != '\0' ? ":" : "", port_name);
+    if (g->uses_target_ports && kube_json_at(b->port, "targetPort") != NULL)
+        target =
+            kube_run_format(b->t, "%s=%" PRId64, target, kube_json_int(b->port, "targetPort", 0));
     kube_json_set(b->resource, "discover",
                   json_pack("{s:s, s:s}", "kubernetes", target, "scheme", scheme));
 }

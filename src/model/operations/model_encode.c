@@ -180,6 +180,13 @@ static bool has_large_source(const struct model_resource *r)
     return base64.len / 4 * 3 > MODULE_SOURCE_OLD_MAX + padding;
 }
 
+/* "shop/orders:http=8080" needs format 13. */
+static bool has_fallback_port(const struct model_resource *r)
+{
+    return r->kind == MODEL_SERVICE &&
+           str_contains(str_of(r->service.upstream.discover[MODEL_DISCOVERY_kubernetes]), STR("="));
+}
+
 /* Percentages were integers before format 9. */
 static bool has_fraction(const struct fields_field *f, const struct model_resource *r)
 {
@@ -208,6 +215,8 @@ uint64_t model_encode_format(const struct model_resource *r)
     if (r->kind == MODEL_ROUTE && (route_match_clients(r->route.match.when) != NULL ||
                                    route_parameters_have_formats(r->route.docs.parameters)))
         format = 12;
+    if (has_fallback_port(r))
+        format = 13;
     const struct fields_table table = fields_of(r->kind);
     for (size_t i = 0; i < table.n; i++) {
         const struct fields_field *f = &table.v[i];

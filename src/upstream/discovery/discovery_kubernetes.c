@@ -33,12 +33,18 @@ static void *start(struct discovery_source_watch *w)
                                                        .message = "kubernetes.enabled is not set"});
         return NULL;
     }
-    const size_t colon = str_index(w->target, ':', 0);
+    const size_t equals = str_index(w->target, '=', 0);
+    const struct str target = str_slice(w->target, 0, equals);
+    const size_t colon = str_index(target, ':', 0);
+    uint64_t fallback = 0;
     struct subscription *s = mem_alloc(sizeof(*s));
     s->watch = w;
-    s->subscriber.port = str_skip(w->target, colon < w->target.len ? colon + 1 : colon);
+    s->subscriber.port = str_skip(target, colon < target.len ? colon + 1 : colon);
+    s->subscriber.has_fallback = equals < w->target.len &&
+                                 str_to_u64(str_skip(w->target, equals + 1), UINT16_MAX, &fallback);
+    s->subscriber.fallback_port = (uint16_t)fallback;
     s->subscriber.report = on_report;
-    endpoint_slices_subscribe(w->env->slices, str_slice(w->target, 0, colon), &s->subscriber);
+    endpoint_slices_subscribe(w->env->slices, str_slice(target, 0, colon), &s->subscriber);
     return s;
 }
 

@@ -147,14 +147,23 @@ void endpoint_slices_end_list(struct endpoint_slices *t)
     t->is_complete = true;
 }
 
-static void add_endpoints(const struct slice *s, struct str port, struct endpoints *out)
+/* Returns 0 if the slice has no port for the subscriber. */
+static uint16_t port_for(const struct slice *s, const struct endpoint_slices_subscriber *to)
 {
-    size_t at = 0;
-    while (at < s->port_count && !str_eq(str_of(s->ports[at].name), port))
-        at++;
-    for (size_t i = 0; at < s->port_count && i < s->address_count; i++) {
+    for (size_t i = 0; i < s->port_count; i++) {
+        if (str_eq(str_of(s->ports[i].name), to->port))
+            return s->ports[i].number;
+    }
+    if (!to->has_fallback)
+        return 0;
+    return to->port.len == 0 && s->port_count > 0 ? s->ports[0].number : to->fallback_port;
+}
+
+static void add_endpoints(const struct slice *s, uint16_t port, struct endpoints *out)
+{
+    for (size_t i = 0; port != 0 && i < s->address_count; i++) {
         struct node_endpoint e = {
-            .port = s->ports[at].number, .weight = 1, .is_draining = s->addresses[i].is_draining};
+            .port = port, .weight = 1, .is_draining = s->addresses[i].is_draining};
         memcpy(e.address, s->addresses[i].bytes, sizeof(e.address));
         vec_push(out, e);
     }
@@ -168,7 +177,7 @@ static void report(struct endpoint_slices_subscriber *to)
         ilist_for_each (n, &to->service->slices) {
             const struct slice *s = container_of(n, struct slice, in_service);
             if (s->is_ipv6 == is_ipv6)
-                add_endpoints(s, to->port, &all);
+                add_endpoints(s, port_for(s, to), &all);
         }
     }
     to->report(to, all.v, all.n);

@@ -48,11 +48,15 @@ void endpoint_slices_end_list(struct endpoint_slices *t);
 /* Reports to the subscribers of the Services that have changed. */
 void endpoint_slices_flush(struct endpoint_slices *t);
 
-/* The owner sets port and report, and embeds it. */
+/* The owner sets the members from port on, and embeds it. */
 struct endpoint_slices_subscriber {
     struct ilist_node node;
     struct endpoint_slices_service *service;
     struct str port; /* its name; borrowed */
+    /* As in ingress-nginx, a slice without that port then counts too: with its first port if port
+     * is "", and otherwise with fallback_port, unless that is 0. */
+    bool has_fallback;
+    uint16_t fallback_port;
     /* Gets all endpoints of that port. It must not subscribe or unsubscribe. */
     void (*report)(struct endpoint_slices_subscriber *s, const struct node_endpoint *endpoints,
                    size_t count);
