@@ -13,7 +13,12 @@
 #include "kube/client/api_backoff.h"
 #include "kube/client/kube_call.h"
 
-enum { PATH_SIZE = 256, RELEASE_TIMEOUT_MS = 1000, ATTEMPTS_PER_DURATION = 8 };
+enum {
+    PATH_SIZE = 256,
+    RELEASE_TIMEOUT_MS = 1000,
+    RELEASE_ATTEMPTS = 3,
+    ATTEMPTS_PER_DURATION = 8
+};
 
 static const struct job_failures_subject SUBJECT = {.job = JOB_FAILURES_KUBERNETES,
                                                     .item = {"lease", sizeof("lease") - 1}};
@@ -32,6 +37,7 @@ struct api_lease {
     bool is_failing;
     void (*released)(void *user);
     void *released_user;
+    int release_attempts;
 };
 
 static uint64_t now_ms(const struct api_lease *l)
@@ -185,11 +191,16 @@ static void on_next(struct timeout *t)
         send_request(l, "GET", NULL, on_read);
 }
 
+static void on_read_for_release(struct kube_call *call, const struct kube_call_result *result);
+
+/* A canceled renewal can reach the API server between the read and the write. */
 static void on_released(struct kube_call *call, const struct kube_call_result *result)
 {
-    const struct api_lease *l = container_of(call, struct api_lease, call);
-    (void)result;
-    l->released(l->released_user);
+    struct api_lease *l = container_of(call, struct api_lease, call);
+    if (result->status == 409 && ++l->release_attempts < RELEASE_ATTEMPTS)
+        send_request(l, "GET", NULL, on_read_for_release);
+    else
+        l->released(l->released_user);
 }
 
 static void on_read_for_release(struct kube_call *call, const struct kube_call_result *result)
@@ -198,13 +209,13 @@ static void on_read_for_release(struct kube_call *call, const struct kube_call_r
     if (observe(l, result) && is_ours(l))
         write_holder(l, "", on_released);
     else
-        on_released(call, result);
+        l->released(l->released_user);
 }
 
 /* It reads the Lease first, because a canceled write may have changed its version. */
 void api_lease_release(struct api_lease *l, void (*done)(void *user), void *user)
 {
-    const bool may_hold = l->is_leader || kube_call_is_running(&l->call);
+    const bool may_hold = l->is_leader || is_ours(l) || kube_call_is_running(&l->call);
     kube_call_cancel(&l->call);
     timeout_clear(&l->next);
     timeout_clear(&l->step_down);

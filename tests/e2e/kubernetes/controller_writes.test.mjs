@@ -152,8 +152,16 @@ test('a follower writes nothing, and as the new leader it writes only what diffe
         (await Promise.all([first, second].map(metrics))).every((m) => m.value('dgate_kubernetes_lists_total', 'kind="HTTPRoute"') >= 2));
     assert.deepEqual([await isLeader(first), await isLeader(second)], [true, false]);
 
+    // A late renewal makes the first release conflict.
+    const isRelease = (r) => r.method === 'PUT' && r.body.spec.holderIdentity === '';
+    api.intercept = (r) => {
+        if (!isRelease(r)) return;
+        api.intercept = () => false;
+        const lease = api.get('Lease', 'dgate', 'dgate');
+        api.put({ ...lease, spec: { ...lease.spec, renewTime: 'late' } });
+    };
     await first.stop();
-    assert.ok(api.requests.slice(mark).some((r) => r.method === 'PUT' && r.body.spec.holderIdentity === ''), 'the Lease is released');
+    assert.equal(api.requests.slice(mark).filter(isRelease).length, 2, 'the Lease is released');
     await until('the second pod leads', () => isLeader(second));
     await settle(second);
     assert.deepEqual(writesSince(mark).filter((r) => !r.name?.startsWith('marker-')), []);
