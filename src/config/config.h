@@ -371,7 +371,6 @@ struct config {
         bool health_metrics;
         bool allow_modules; /* modules may fetch from the admin API */
         bool read_only;
-        bool changes_state; /* only kubernetes.enabled set read_only, so it spares shared state */
     } admin;
 
     struct {

@@ -612,7 +612,7 @@ const struct keys_key keys_all[] = {
     MAP("kubernetes", "Gateway API and Ingress controller"),
     KEY("kubernetes.enabled", KEYS_BOOL, kubernetes.enabled,
         .doc = "take the resources from the Kubernetes API; implies storage.type memory, "
-               "admin.read_only and no history; with cluster.enabled, the pods share state"),
+               "read-only resources and no history; with cluster.enabled, the pods share state"),
     KEY("kubernetes.api_server", KEYS_STRING, kubernetes.api_server, .max = PATH_BYTES,
         .check = kubernetes_keys_check_server,
         .doc = "https URL of the API server; empty: from $KUBERNETES_SERVICE_HOST and "

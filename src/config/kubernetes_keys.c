@@ -267,9 +267,7 @@ static void imply(json_t *tree, struct config *c, struct report *r)
                            implied[i].value);
         }
     }
-    c->admin.changes_state = c->cluster.enabled && !c->admin.read_only;
     c->storage = CONFIG_STORAGE_MEMORY;
-    c->admin.read_only = true;
     c->limits.history_bytes = 0;
 }
 

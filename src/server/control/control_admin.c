@@ -13,6 +13,7 @@
 #include "common/script_setup.h"
 #include "config/address.h"
 #include "config/config_schema.h"
+#include "config/kubernetes_keys.h"
 #include "model/module_wasm.h"
 #include "policies/oidc/oidc_console.h"
 #include "policies/policy_table.h"
@@ -212,8 +213,8 @@ static void open_admin_api(struct control *c)
                  .key_header = config->admin.key_header,
                  .key_query = config->admin.key_query},
         .sso = sso_options(c),
-        .read_only = config->admin.read_only,
-        .changes_state = config->admin.changes_state,
+        .read_only = config->admin.read_only || config->kubernetes.enabled,
+        .changes_state = kubernetes_keys_shares_state(config) && !config->admin.read_only,
         .host_names = &config->admin.names,
         .default_namespace = !config->disable_default_namespace,
         .body_max = (size_t)config->limits.admin_body_max,

@@ -24,12 +24,6 @@ function check({ kubernetes, ...config }) {
     return { status, output: stdout + stderr };
 }
 
-test('admin.read_only warns that it does not cover shared state', () => {
-    const shared = { cluster: { enabled: true, endpoints: 'http://127.0.0.1:1' }, storage: { dir: join(api.ca.dir, 'state') } };
-    assert.match(check({ ...shared, admin: { port: 0, read_only: true } }).output, /admin.read_only: does not cover shared state/);
-    assert.doesNotMatch(check(shared).output, /admin.read_only/);
-});
-
 test('an invalid or contradicting key is named', () => {
     assert.equal(check({}).status, 0, check({}).output);
     const rows = [

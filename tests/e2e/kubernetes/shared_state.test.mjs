@@ -93,6 +93,22 @@ test('the admin API covers all pods, and changes state but no resources', async 
     assert.equal(await pods[0].probe('/api/v1/cluster/status'), 404);
 });
 
+test('admin.read_only covers the shared state too', async () => {
+    const pod = await (await statefulPod(cluster, { ...config(), admin: { read_only: true } })).start();
+    await hasState(pod);
+    assert.equal((await pod.admin('POST', '/api/v1/usage/reset', { namespace: 'shop', quota: 'calls', caller: 'ada' })).json.code, 'read_only');
+    assert.equal((await pod.admin('GET', '/api/v1/whoami')).json.data.sharesState, undefined);
+    await pod.remove();
+});
+
+test('a lock excludes the other pods', async () => {
+    const source = `import { lock } from "dgate/storage";
+export async function requestModifier(ctx) { ctx.response().send(String(await lock("report", { ttl: 600 }) !== null)); }`;
+    api.put(moduleObject('shop/lock', { source }), routeWith('shop/lock', filter('Module', 'lock')));
+    for (const pod of pods) await until('the pod has the route', async () => (await pod.admin('GET', '/api/v1/route?namespace=shop')).text.includes('HTTPRoute/shop/lock'));
+    assert.deepEqual((await askAll('lock')).toSorted(), ['false', 'false', 'true']);
+});
+
 test('storage outlives the only route of its namespace, but not the Namespace', async () => {
     api.put(...storageObjects('team/team'));
     await allRespond('team', '/get/k', 'null');
