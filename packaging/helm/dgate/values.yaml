@@ -117,7 +117,7 @@ serviceMonitor:
 resources:
   requests:
     cpu: 100m
-    memory: 128Mi
+    memory: 256Mi
 
 podSecurityContext:
   runAsNonRoot: true
