@@ -106,6 +106,8 @@ static json_t *read_tls_versions(const struct entry *k)
 {
     const bool is_same =
         strcmp(k->text, "TLSv1.2 TLSv1.3") == 0 || strcmp(k->text, "TLSv1.3 TLSv1.2") == 0;
+    if (strstr(k->text, "TLSv1.2") == NULL)
+        return outcome("guard", json_string(k->detail));
     return is_same ? unneeded(k->detail) : lost(k->detail);
 }
 

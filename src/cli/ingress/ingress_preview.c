@@ -138,11 +138,12 @@ static void fetch_all(struct preview *p, struct kube_state *s)
     }
 }
 
-/* Some entries of the stand-in are no credentials. */
+/* Some entries of the stand-in are no credentials, and its certificate has no host's name. */
 static bool is_about_sample(const struct preview *p, const char *reason, const char *message)
 {
     const struct str rest = str_of(strchr(message, ' '));
-    if (strcmp(reason, "CredentialsIgnored") != 0 || rest.len == 0)
+    if (rest.len == 0 ||
+        (strcmp(reason, "CredentialsIgnored") != 0 && strcmp(reason, "CertificateMismatch") != 0))
         return false;
     kube_json_each (id, p->assumed) {
         if (str_eq(json_text_str(id), str_slice(rest, 1, str_index(rest, ':', 1))))

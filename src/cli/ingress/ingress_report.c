@@ -5,12 +5,12 @@
 #include "base/container.h"
 #include "cli/client/print.h"
 #include "cli/ingress/config_map.h"
+#include "cli/ingress/differences.h"
 #include "cli/ingress/ingress_preview.h"
 #include "cli/ingress/manifests.h"
 #include "cli/term/diag.h"
 #include "cli/term/term_escape.h"
 #include "codec/json/json.h"
-#include "kube/ingress/annotations.h"
 #include "kube/kube_json.h"
 
 enum { LINE_BYTES_MAX = 64 * 1024 };
@@ -25,9 +25,9 @@ static const char *const OUTCOMES[] = {
 static enum outcome outcome_of(const json_t *findings)
 {
     static const char *const tolerable[] = {
-        "AnnotationIgnored",  "CanaryIgnored",      "CredentialsIgnored",
-        "InvalidCertificate", "PassthroughApplies", "PathConflict",
-        "PathIgnored",        "PathIsLiteral",      "PolicyIgnored"};
+        "AnnotationIgnored",  "CanaryIgnored",      "CertificateMismatch", "CredentialsIgnored",
+        "InvalidCertificate", "PassthroughApplies", "PathConflict",        "PathIgnored",
+        "PathIsLiteral",      "PolicyIgnored"};
     size_t count = 0;
     kube_json_each (finding, findings) {
         for (size_t i = 0; i < ARRAY_LEN(tolerable); i++)
@@ -50,20 +50,6 @@ static json_t *global_guards(const json_t *maps)
         }
     }
     return lost;
-}
-
-/* ingress-nginx verifies none of them. */
-static size_t count_verified_auth_urls(const json_t *objects)
-{
-    size_t count = 0;
-    kube_json_each (object, objects) {
-        const json_t *all = kube_json_at(object, "metadata.annotations");
-        const json_t *url = json_object_get(all, "nginx.ingress.kubernetes.io/auth-url");
-        count += str_starts(json_text_str(url), STR("https://")) &&
-                 !str_contains(json_text_str(url), STR(".svc")) &&
-                 json_object_get(all, ANNOTATIONS_VERIFY_KEY) == NULL;
-    }
-    return count;
 }
 
 /* Steals text. */
@@ -132,6 +118,7 @@ enum exit_status ingress_report_print(const struct global_options *g, const json
     json_t *maps = config_map_translate(objects);
     kube_json_set(report, "globalGuards", global_guards(maps));
     kube_json_set(report, "configMaps", maps);
+    kube_json_set(report, "differences", differences_list(objects));
     const bool fails =
         counts[BROKEN] > 0 || json_array_size(json_object_get(report, "globalGuards")) > 0;
     enum exit_status status = fails ? EXIT_STATUS_FAILED : EXIT_STATUS_OK;
@@ -141,11 +128,9 @@ enum exit_status ingress_report_print(const struct global_options *g, const json
         print_value(g->format, report);
     else
         print_text(report, counts);
-    const size_t verified = count_verified_auth_urls(objects);
-    if (verified > 0) {
-        diag_note("Ingresses whose auth-url must now have a trusted certificate, unless they set "
-                  "%s to \"false\": %zu",
-                  ANNOTATIONS_VERIFY_KEY, verified);
+    kube_json_each (each, kube_json_at(report, "differences")) {
+        diag_note("unlike ingress-nginx: %s (Ingresses: %lld)", kube_json_text(each, "message"),
+                  (long long)kube_json_int(each, "ingresses", 0));
     }
     json_decref(report);
     json_decref(objects);

@@ -54,6 +54,15 @@ test('import reports what Ingresses would lose', async () => {
     assert.equal(status, 1);
 });
 
+test('import names the intended differences that concern the file', async () => {
+    const { stdout, stderr } = await run('import -o json -', documents(nginx('shop/a', { 'limit-rps': '5' }), nginx('shop/b', { 'proxy-body-size': '1m' })));
+    const countOf = (pattern) => JSON.parse(stdout).differences.find(({ message }) => pattern.test(message))?.ingresses;
+    assert.deepEqual([/normalized/, /429/, /1 MiB/, /canary/].map(countOf), [2, 1, 1, undefined]);
+    assert.match(stderr, /unlike ingress-nginx: rate and connection limits respond with 429, not 503 \(Ingresses: 1\)/);
+    const map = object('v1', 'ConfigMap', 'nginx/controller', { data: { 'ssl-protocols': 'TLSv1.3' } });
+    assert.deepEqual(JSON.parse((await run('import -o json -', documents(map))).stdout).globalGuards, ['ConfigMap nginx/controller: ssl-protocols']);
+});
+
 test('import names ssl-passthrough, unless the controller in the file enables it', async () => {
     const passing = nginx('shop/a', { 'ssl-passthrough': 'true' });
     const controller = object('apps/v1', 'Deployment', 'nginx/controller', { spec: { template: { spec: { containers: [{ args: ['--enable-ssl-passthrough'] }] } } } });
@@ -96,6 +105,6 @@ test('import turns the ConfigMap of ingress-nginx into chart values, and names e
     assert.deepEqual(await outcomes(
         map('controller', { 'use-forwarded-headers': 'true', 'ssl-protocols': 'TLSv1.3', 'keep-alive': '0', 'proxy-body-size': 'x', 'proxy-buffer-size': '8k', 'block-cidrs': '', future: '1' }),
         map('tcp', { 22: 'git/shell:22' })),
-    ['use-forwarded-headers lost', 'ssl-protocols lost', 'keep-alive lost', 'proxy-body-size lost', 'proxy-buffer-size unneeded', 'block-cidrs unneeded', 'future lost', '22 lost']);
+    ['use-forwarded-headers lost', 'ssl-protocols guard', 'keep-alive lost', 'proxy-body-size lost', 'proxy-buffer-size unneeded', 'block-cidrs unneeded', 'future lost', '22 lost']);
     assert.equal((await run('import --values -', documents(map('a', data), map('b', data)))).status, 2);
 });

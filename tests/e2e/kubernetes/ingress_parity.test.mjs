@@ -178,6 +178,23 @@ test('backends by targetPort, ExternalName and resource', async () => {
     await event('shapes', 'PathIgnored');
 });
 
+test('an EndpointSlice needs no name for its port', async () => {
+    const { port } = servers.b;
+    const manual = (name, own, ports) => [object('v1', 'Service', `shop/${name}`, { spec: { ports: [{ port: 80, ...own }] } }), { ...endpointSlice(`shop/${name}-1`, name, port), ports }];
+    await apply(
+        ...manual('other-name', { name: 'http', targetPort: port }, [{ name: 'web', port: 1 }]), ...manual('no-ports', { name: 'http', targetPort: port }, []),
+        ...manual('unnamed', { targetPort: 'web' }, [{ name: 'web', port }]), ...manual('unknown', { name: 'http', targetPort: 'web' }, [{ name: 'web', port }]),
+        ingress('shop/manual', 'manual.test', Object.fromEntries(['other-name', 'no-ports', 'unnamed', 'unknown'].map((name) => [`/${name}`, name]))));
+    await check(...['/other-name', '/no-ports', '/unnamed'].map((path) => [`http://manual.test${path}`, `b ${path}`]), ['http://manual.test/unknown', '503']);
+});
+
+test('a certificate that lacks its host is used, with an Event', async () => {
+    await apply(ingress('shop/mismatch', 'a.b.tls.test', { '/': 'a' }, {}, withTls('a.b.tls.test')));
+    assert.equal((await shown(cluster.httpsPort, 'a.b.tls.test')).subject.CN, '*.tls.test');
+    assert.match((await event('mismatch', 'CertificateMismatch')).message, /^Secret shop\/tls: the certificate lacks the name a\.b\.tls\.test;/);
+    assert.deepEqual(api.list('Event').filter((e) => e.reason === 'CertificateMismatch').map((e) => e.involvedObject.name), ['mismatch']);
+});
+
 test('a path without the final slash of a prefix is redirected', async () => {
     const own = (name) => [name, 'ImplementationSpecific'];
     await apply(ingress('shop/slash', 'slash.test', { '/': own('a'), '/app/': own('b'), '/both/': own('b'), '/both': ['a', 'Exact'] }));

@@ -1,0 +1,109 @@
+#include "cli/ingress/differences.h"
+
+#include "base/container.h"
+#include "codec/json/json.h"
+#include "kube/ingress/annotations.h"
+#include "kube/kube_json.h"
+
+#define NGINX "nginx.ingress.kubernetes.io/"
+
+static struct str annotation(const json_t *ingress, const char *key)
+{
+    return json_text_str(json_object_get(kube_json_at(ingress, "metadata.annotations"), key));
+}
+
+static bool has(const json_t *ingress, const char *key)
+{
+    return annotation(ingress, key).len > 0;
+}
+
+static bool always(const json_t *ingress)
+{
+    (void)ingress;
+    return true;
+}
+
+static bool lacks_body_size(const json_t *ingress)
+{
+    return !has(ingress, NGINX "proxy-body-size");
+}
+
+static bool has_tls(const json_t *ingress)
+{
+    return json_array_size(kube_json_at(ingress, "spec.tls")) > 0;
+}
+
+static bool has_expressions(const json_t *ingress)
+{
+    return has(ingress, NGINX "use-regex") || has(ingress, NGINX "rewrite-target");
+}
+
+static bool has_limits(const json_t *ingress)
+{
+    return has(ingress, NGINX "limit-rps") || has(ingress, NGINX "limit-rpm") ||
+           has(ingress, NGINX "limit-connections");
+}
+
+static bool has_mtls(const json_t *ingress)
+{
+    return has(ingress, NGINX "auth-tls-secret");
+}
+
+static bool has_login(const json_t *ingress)
+{
+    return has(ingress, NGINX "auth-url") || has(ingress, NGINX "auth-type");
+}
+
+static bool verifies_auth_url(const json_t *ingress)
+{
+    const struct str url = annotation(ingress, NGINX "auth-url");
+    return str_starts(url, STR("https://")) && !str_contains(url, STR(".svc")) &&
+           !has(ingress, ANNOTATIONS_VERIFY_KEY);
+}
+
+static bool is_canary(const json_t *ingress)
+{
+    return has(ingress, NGINX "canary");
+}
+
+static bool has_affinity(const json_t *ingress)
+{
+    return has(ingress, NGINX "affinity");
+}
+
+static const struct {
+    bool (*concerns)(const json_t *ingress);
+    const char *message;
+} DIFFERENCES[] = {
+    {always, "a path that a backend could read as that of another rule, such as //api/x, is "
+             "forwarded normalized, and /a/..%2Fb gets 400"},
+    {always, "backends get no X-Original-URI, X-Scheme or X-Forwarded-Scheme"},
+    {always, "a quiet WebSocket stays open for at least an hour"},
+    {lacks_body_size, "uploads have no limit of 1 MiB, unless limits.request_body_max sets one"},
+    {has_tls, "responses have no Strict-Transport-Security, unless proxy.global_headers sets it"},
+    {has_expressions,
+     "use-regex and rewrite-target do not make the host's other paths case-insensitive"},
+    {has_limits, "rate and connection limits respond with 429, not 503"},
+    {has_mtls, "a missing client certificate fails the handshake, and plain HTTP is redirected"},
+    {has_login, "only GET and HEAD of an ACME token need no login"},
+    {verifies_auth_url,
+     "the auth-url must have a trusted certificate, unless " ANNOTATIONS_VERIFY_KEY
+     " is \"false\""},
+    {is_canary, "a canary without endpoints responds with 503"},
+    {has_affinity, "session cookies have other values, so each client is assigned once more"},
+};
+
+json_t *differences_list(const json_t *objects)
+{
+    json_t *list = json_array();
+    for (size_t i = 0; i < ARRAY_LEN(DIFFERENCES); i++) {
+        json_int_t count = 0;
+        kube_json_each (object, objects)
+            count += kube_json_is(object, "kind", "Ingress") && DIFFERENCES[i].concerns(object);
+        if (count > 0) {
+            kube_json_push(list, json_pack("{s:s, s:I}", "message", DIFFERENCES[i].message,
+                                           "ingresses", count));
+        }
+    }
+    return list;
+}

@@ -1,0 +1,12 @@
+/* Differences: the intended ones from ingress-nginx that concern single requests, so that the
+ * translation has no Event for them. */
+#ifndef CLI_INGRESS_DIFFERENCES_H
+#define CLI_INGRESS_DIFFERENCES_H
+
+#include <jansson.h>
+
+/* Returns a new array of {message, ingresses}: each difference that concerns an Ingress among the
+ * objects, and the number of those. */
+json_t *differences_list(const json_t *objects);
+
+#endif
