@@ -16,12 +16,6 @@
 #include "kube/kube_tls.h"
 #include "model/model_listener.h"
 
-static void append(struct kube_run *t, json_t *listener, const char *field, const char *pem)
-{
-    kube_json_set_text(listener, field,
-                       kube_run_format(t, "%s%s", kube_json_text(listener, field), pem));
-}
-
 static void copy_pem(struct kube_run *t, json_t *listener, const json_t *secrets)
 {
     kube_json_each (secret, secrets) {
@@ -29,8 +23,8 @@ static void copy_pem(struct kube_run *t, json_t *listener, const json_t *secrets
             kube_tls_key_pair(t, kube_json_text(secret, "ns"), kube_json_text(secret, "name"));
         if (pem.cert == NULL || strstr(kube_json_text(listener, "cert"), pem.cert) != NULL)
             continue;
-        append(t, listener, "cert", pem.cert);
-        append(t, listener, "key", pem.key);
+        kube_tls_append(t, listener, "cert", pem.cert);
+        kube_tls_append(t, listener, "key", pem.key);
     }
 }
 

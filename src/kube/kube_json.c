@@ -65,6 +65,18 @@ void kube_json_set_text(json_t *object, const char *key, const char *text)
         kube_json_set(object, key, json_text_string(str_of(text)));
 }
 
+void kube_json_delete_nocase(json_t *map, const char *name)
+{
+    const char *key = NULL;
+    json_t *value = NULL;
+    void *next = NULL;
+    json_object_foreach_safe(map, next, key, value)
+    {
+        if (str_eq_nocase(str_of(key), str_of(name)))
+            (void)json_object_del(map, key);
+    }
+}
+
 json_t *kube_json_share(const json_t *value)
 {
     return json_incref(json_text_unconst(value));

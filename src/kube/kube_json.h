@@ -43,6 +43,9 @@ void kube_json_push(json_t *array, json_t *value);
 
 void kube_json_set_text(json_t *object, const char *key, const char *text);
 
+/* Deletes the members with that name in any case. */
+void kube_json_delete_nocase(json_t *map, const char *name);
+
 /* Returns a new reference to a value that the caller will not change. */
 json_t *kube_json_share(const json_t *value);
 

@@ -16,6 +16,17 @@ bool kube_name_is_valid(const char *text)
 }
 
 /* SipHash with a fixed key: nobody can choose a name that gets the hash of another one. */
+const char *kube_name_host(struct kube_run *t, struct str name)
+{
+    enum { HOST_MAX = 253 };
+    char host[HOST_MAX + 1] = "";
+    if (name.len > HOST_MAX)
+        return NULL;
+    for (size_t i = 0; i < name.len; i++)
+        host[i] = str_lower(name.p[i]);
+    return kube_run_format(t, "%s", host);
+}
+
 uint64_t kube_name_hash(const char *text)
 {
     return hash_keyed(&(struct hash_key){.k0 = 1, .k1 = 2}, str_of(text));

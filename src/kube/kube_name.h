@@ -16,6 +16,9 @@ const char *kube_name_fit(struct kube_run *t, const char *text, size_t max);
 const char *kube_name_quota(struct kube_run *t, const char *name, const char *policy_ns,
                             const char *user_ns);
 
+/* Returns the host name in lower case, or NULL if it is too long for one. */
+const char *kube_name_host(struct kube_run *t, struct str name);
+
 /* Returns a hash that all pods and releases agree on. */
 uint64_t kube_name_hash(const char *text);
 

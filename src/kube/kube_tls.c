@@ -102,3 +102,9 @@ struct kube_tls_pem kube_tls_ca_bundle(struct kube_run *t, struct kube_key key)
     const char *name = kube_run_format(t, "%s%s", key.kind == KUBE_SECRET ? "S" : "C", key.name);
     return pem_of(kube_run_result(t, KUBE_KEY(KUBE_CA_BUNDLE, key.ns, name)));
 }
+
+void kube_tls_append(struct kube_run *t, json_t *resource, const char *field, const char *pem)
+{
+    kube_json_set_text(resource, field,
+                       kube_run_format(t, "%s%s", kube_json_text(resource, field), pem));
+}

@@ -24,4 +24,7 @@ const json_t *kube_tls_key_pair_names(struct kube_run *t, const char *ns, const 
 /* Reads ca.crt of a Secret or a ConfigMap. */
 struct kube_tls_pem kube_tls_ca_bundle(struct kube_run *t, struct kube_key key);
 
+/* Appends PEM text to a member of a resource. */
+void kube_tls_append(struct kube_run *t, json_t *resource, const char *field, const char *pem);
+
 #endif

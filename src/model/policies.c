@@ -187,8 +187,9 @@ static int format_of(const struct policies_field *f, const json_t *value)
         return LISTS_SINCE;
     if (f->type == POLICIES_PERCENT && json_is_real(value) && f->since < f->fractions_since)
         return f->fractions_since;
-    if (f->has_variables && format_of_variables(value) > f->since)
-        return format_of_variables(value);
+    const int for_variables = f->has_variables ? format_of_variables(value) : 0;
+    if (for_variables > f->since)
+        return for_variables;
     return value != NULL ? f->since : 0;
 }
 

@@ -36,17 +36,8 @@ bool route_fields_add_module(struct kube_run *t, struct kube_key module, json_t 
 static void drop_names(json_t *map, json_t *names)
 {
     const char *name = NULL;
-    const char *other = NULL;
     json_t *value = NULL;
-    void *next = NULL;
-    json_object_foreach(names, name, value)
-    {
-        json_object_foreach_safe(map, next, other, value)
-        {
-            if (str_eq_nocase(str_of(name), str_of(other)))
-                (void)json_object_del(map, other);
-        }
-    }
+    json_object_foreach(names, name, value) kube_json_delete_nocase(map, name);
 }
 
 /* A header may occur only once, in any case. An "add" never replaces a "set", because the client's

@@ -83,7 +83,7 @@ static void read_ca(struct policy *p, const json_t *validation, json_t *fields)
         }
         const struct kube_tls_pem pem = kube_tls_ca_bundle(p->t, key);
         if (pem.cert != NULL)
-            gateway_tls_append(p->t, fields, "tlsCa", pem.cert);
+            kube_tls_append(p->t, fields, "tlsCa", pem.cert);
         else
             (void)kube_run_fail(p->t, &p->refs, "InvalidCACertificateRef", "%s", pem.error);
     }

@@ -17,12 +17,6 @@ static struct kube_key target_of(enum kube_kind_id kind, struct kube_key from, c
                     kube_json_text(ref, "name"));
 }
 
-void gateway_tls_append(struct kube_run *t, json_t *resource, const char *field, const char *pem)
-{
-    kube_json_set_text(resource, field,
-                       kube_run_format(t, "%s%s", kube_json_text(resource, field), pem));
-}
-
 static bool has_key_pair(struct kube_run *t, struct kube_key from, const json_t *ref,
                          const char *reason, struct kube_problem *problem)
 {
@@ -105,7 +99,7 @@ bool gateway_tls_client_ca(struct kube_run *t, const json_t *gateway, const json
         if (pem.error != NULL)
             (void)kube_run_fail(t, problem, "InvalidCACertificateRef", "%s", pem.error);
         if (pem.cert != NULL)
-            gateway_tls_append(t, resource, "clientCa", pem.cert);
+            kube_tls_append(t, resource, "clientCa", pem.cert);
     }
     if (is_insecure(validation))
         kube_json_set_text(resource, "clientCert", "fallback");

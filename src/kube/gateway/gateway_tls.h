@@ -29,7 +29,4 @@ json_t *gateway_tls_client_key(struct kube_run *t, const json_t *gateway,
 bool gateway_tls_ca_kind(const json_t *ref, enum kube_kind_id *ret)
     __attribute__((warn_unused_result));
 
-/* Appends PEM text to a member of a resource. */
-void gateway_tls_append(struct kube_run *t, json_t *resource, const char *field, const char *pem);
-
 #endif

@@ -2,8 +2,9 @@
 
 #include "kube/ingress/ingress_host.h"
 #include "kube/kube_json.h"
+#include "kube/kube_name.h"
 
-enum { ALIASES_MAX = 64, HOST_MAX = 253 };
+enum { ALIASES_MAX = 64 };
 
 static struct kube_key key_of(const char *host)
 {
@@ -13,15 +14,13 @@ static struct kube_key key_of(const char *host)
 /* Returns the name in lower case, or NULL unless a rule could have it as its host. */
 static const char *host_of(struct kube_run *t, const char *alias)
 {
-    char host[HOST_MAX + 1] = "";
-    if (strlen(alias) > HOST_MAX)
+    const char *host = kube_name_host(t, str_of(alias));
+    if (host == NULL)
         return NULL;
-    for (size_t i = 0; alias[i] != '\0'; i++)
-        host[i] = str_lower(alias[i]);
     const char *name = host + (str_starts(str_of(host), STR("*.")) ? 2 : 0);
     const bool is_valid = name[0] != '\0' && name[0] != '.' && strstr(name, "..") == NULL &&
                           name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-.")] == '\0';
-    return is_valid ? kube_run_format(t, "%s", host) : NULL;
+    return is_valid ? host : NULL;
 }
 
 void ingress_alias_announce(struct annotations *a, const struct ingress_paths *paths)

@@ -8,7 +8,7 @@
 #include "kube/kube_json.h"
 #include "kube/kube_name.h"
 
-enum { OWN_PATHS_MAX = 16, PATH_BYTES_MAX = 256, HOST_MAX = 253 };
+enum { OWN_PATHS_MAX = 16, PATH_BYTES_MAX = 256 };
 
 #define PATH_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_./"
 
@@ -138,16 +138,13 @@ static bool is_well_known(const char *path)
 
 static void announce(struct kube_run *t, const struct url *url)
 {
-    char host[HOST_MAX + 1] = "";
-    if (url->host.len > HOST_MAX || url->path.len == 0 || url->path.len > PATH_BYTES_MAX)
+    const char *name = kube_name_host(t, url->host);
+    if (name == NULL || url->path.len == 0 || url->path.len > PATH_BYTES_MAX)
         return;
-    for (size_t i = 0; i < url->host.len; i++)
-        host[i] = str_lower(url->host.p[i]);
     const char *path = kube_run_format(t, "%.*s", STR_ARG(url->path));
     if (path[strspn(path, PATH_CHARS)] != '\0' || strstr(path, "//") != NULL ||
         strstr(path, "/.") != NULL)
         return;
-    const char *name = kube_run_format(t, "%s", host);
     const struct ingress_host h = ingress_host_get(t, name);
     if (h.owner[0] != '\0' && (h.foreign_owner == NULL || is_well_known(path)))
         kube_run_post(t, KUBE_KEY(KUBE_INGRESS_HOST_NOTES, "", name),

@@ -85,18 +85,6 @@ bool ingress_headers_cover_host(const struct annotations *a)
 
 /* --- policies --- */
 
-static void delete_name(json_t *map, const char *name)
-{
-    const char *key = NULL;
-    json_t *value = NULL;
-    void *next = NULL;
-    json_object_foreach_safe(map, next, key, value)
-    {
-        if (str_eq_nocase(str_of(key), str_of(name)))
-            (void)json_object_del(map, key);
-    }
-}
-
 static void add_name(json_t *section, const char *list, const char *name)
 {
     kube_json_each (known, kube_json_at(section, list)) {
@@ -111,7 +99,7 @@ static void set_header(json_t *section, const char *set, const char *remove, con
                        const char *value)
 {
     json_t *map = kube_json_object_in(section, set);
-    delete_name(map, name);
+    kube_json_delete_nocase(map, name);
     if (value[0] != '\0')
         kube_json_set_text(map, name, value);
     else
