@@ -229,10 +229,25 @@ int64_t annotations_int(struct annotations *a, const char *name, int64_t max, in
     return fallback;
 }
 
+/* Authentik's example ends with comment lines, which YAML makes a part of the value. */
+static struct str without_comments(struct str text)
+{
+    size_t end = text.len;
+    for (size_t at = text.len; at-- > 0;) {
+        if (text.p[at] != '\n')
+            continue;
+        const struct str line = trimmed(str_slice(text, at, end));
+        if (line.len > 0 && line.p[0] != '#')
+            break;
+        end = at;
+    }
+    return str_slice(text, 0, end);
+}
+
 json_t *annotations_list(const struct annotations *a, const char *name, const char *fallback)
 {
     const char *text = annotations_text(a, name);
-    return split(a->t, str_of(text != NULL ? text : fallback));
+    return split(a->t, without_comments(str_of(text != NULL ? text : fallback)));
 }
 
 const char *annotations_secret(struct annotations *a, const char *name)

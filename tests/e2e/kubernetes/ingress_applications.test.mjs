@@ -123,12 +123,20 @@ test('Authentik', async () => {
             'auth-response-headers': 'Set-Cookie,X-authentik-username,X-authentik-groups,X-authentik-entitlements,X-authentik-email,X-authentik-name,X-authentik-uid',
             'auth-snippet': 'proxy_set_header X-Forwarded-Host $http_host;\n',
         }),
+        ingress('shop/authentik-literal', 'literal.test', { '/': 'a' }, {
+            'auth-url': authUrl('/outpost.goauthentik.io/auth/nginx'),
+            'auth-signin': 'https://literal.test/outpost.goauthentik.io/start?rd=$scheme://literal.test$escaped_request_uri',
+            'auth-response-headers': "Set-Cookie,X-authentik-username\n# a comment, with a 'quote'\n# and another",
+            'auth-snippet': "# the provider's host; with its port\nproxy_set_header X-Forwarded-Host literal.test;\n",
+        }),
         ingress('shop/outpost', 'ak.test', { '/outpost.goauthentik.io': 'b' }, { affinity: 'cookie', 'proxy-buffers-number': '4', 'proxy-buffer-size': '16k' }));
     const { location } = (await send('http://ak.test:8080/a%20b?c=d&e=%26')).headers;
     assert.deepEqual([...new URL(location).searchParams], [['rd', 'http://ak.test:8080/a%20b?c=d&e=%26']]);
     assert.equal(asked['x-forwarded-host'], 'ak.test:8080');
     await check(['http://ak.test/outpost.goauthentik.io/start', 'b /outpost.goauthentik.io/start']);
-    assert.equal((await upstreamHeaders('http://ak.test/', { headers: SESSION }))['x-authentik-username'], 'ada');
+    for (const host of ['ak.test', 'literal.test']) assert.equal((await upstreamHeaders(`http://${host}/`, { headers: SESSION }))['x-authentik-username'], 'ada');
+    assert.equal(new URL((await send('http://literal.test/a?b')).headers.location).searchParams.get('rd'), 'http://literal.test/a?b');
+    assert.equal(asked['x-forwarded-host'], 'literal.test');
 });
 
 test('oauth2-proxy', async () => {
