@@ -353,8 +353,6 @@ struct script_fetch_observer {
     void *(*begin)(void *user, struct str method, struct str url);
     /* The response head has arrived, or with status 0 the call has failed. It may never come. */
     void (*end)(void *user, void *call, uint16_t status, struct str error);
-    /* A module has used a topic of dgate/pubsub. action is a literal, such as "publish". */
-    void (*topic)(void *user, const char *action, struct str topic);
     /* Records a step without a duration. type, phase and outcome are literals. */
     void (*step)(void *user, const char *type, const char *phase, struct str name,
                  const char *outcome);
