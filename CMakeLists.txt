@@ -45,6 +45,7 @@ foreach(folder IN LISTS DGATE_FOLDERS)
     else()
         list(REMOVE_ITEM sources ${DGATE_POLICY_SCHEMAS})
     endif()
+    dgate_filter_http3(sources)
     list(FILTER sources EXCLUDE REGEX "/src/kube/(client|control)/") # the CLI links the rest
     add_library(dgate_${folder} STATIC ${sources})
     dgate_compile_options(dgate_${folder})
@@ -59,6 +60,9 @@ list(PREPEND DGATE_LOWER_LAYERS dgate_kube_control)
 # The upgrade tests patch the version in a copy of the server, so LTO must not inline it.
 set_source_files_properties(src/base/version.c PROPERTIES
     COMPILE_OPTIONS -fno-lto COMPILE_DEFINITIONS DGATE_VERSION="${PROJECT_VERSION}")
+if(DGATE_HTTP3)
+    set_property(SOURCE src/base/version.c APPEND PROPERTY COMPILE_DEFINITIONS DGATE_HTTP3)
+endif()
 if(TARGET dgate_script)
     target_sources(dgate_script PRIVATE ${DGATE_JS_OBJECTS})
     add_dependencies(dgate_script dgate_js)

@@ -15,6 +15,15 @@ const char *version_commit(void)
     return version_built_from != NULL ? version_built_from : "unknown";
 }
 
+bool version_has_http3(void)
+{
+#ifdef DGATE_HTTP3
+    return true;
+#else
+    return false;
+#endif
+}
+
 void version_print(const char *program)
 {
     (void)printf("%s %s (commit %s)\n", program, version_text(), version_commit());

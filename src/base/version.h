@@ -2,11 +2,16 @@
 #ifndef BASE_VERSION_H
 #define BASE_VERSION_H
 
+#include <stdbool.h>
+
 /* Returns a static string such as "0.2.0". */
 const char *version_text(void);
 
 /* Returns the commit that the program was built from, as tools/version prints it. */
 const char *version_commit(void);
+
+/* Returns true if the program was built with the QUIC libraries. */
+bool version_has_http3(void);
 
 /* Prints the line of --version, such as "dgate-server 0.2.0 (commit 0123456789ab)". */
 void version_print(const char *program);

@@ -27,6 +27,7 @@ struct port {
     uint16_t number;
     enum model_listener_protocol protocol; /* of its listeners other than tls */
     size_t tls_count;
+    size_t http3_count;
     struct catalog_listeners_front front;
     struct hmap hosts; /* a host map of listeners */
 };
@@ -121,6 +122,7 @@ static void join_port(struct catalog_listener *l)
         p->tls_count++;
     else
         p->protocol = (enum model_listener_protocol)model->protocol;
+    p->http3_count += model_listener_has_http3(model);
     trusted_proxies_finish(&p->front.trusted);
     trusted_proxies_init(&p->front.trusted, model->trusted_proxies.v, model->trusted_proxies.n,
                          str_of(model->client_ip_header));
@@ -133,6 +135,7 @@ static void leave_port(struct catalog_listener *l)
     const struct model_listener *model = &l->resource->listener;
     struct port *p = port_find(l->owner, (uint16_t)model->port);
     p->tls_count -= model->protocol == MODEL_LISTENER_TLS;
+    p->http3_count -= model_listener_has_http3(model);
     host_map_remove(&p->hosts, &model->hosts, l);
     if (p->hosts.count > 0)
         return;
@@ -235,6 +238,12 @@ void catalog_listeners_watch(struct catalog_listeners *ls, void (*changed)(void 
 bool catalog_listeners_has_port(const struct catalog_listeners *ls, uint16_t port)
 {
     return port_find(ls, port) != NULL;
+}
+
+bool catalog_listeners_has_http3(const struct catalog_listeners *ls, uint16_t port)
+{
+    const struct port *p = port_find(ls, port);
+    return p != NULL && p->http3_count > 0;
 }
 
 const struct catalog_listeners_front *catalog_listeners_front(const struct catalog_listeners *ls,

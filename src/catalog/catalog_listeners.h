@@ -37,6 +37,9 @@ void catalog_listeners_watch(struct catalog_listeners *ls, void (*changed)(void 
 
 bool catalog_listeners_has_port(const struct catalog_listeners *ls, uint16_t port);
 
+/* Returns true if model_listener_has_http3() holds for a listener of the port. */
+bool catalog_listeners_has_http3(const struct catalog_listeners *ls, uint16_t port);
+
 /* The settings of a port's listeners about the proxies in front of it. */
 struct catalog_listeners_front {
     struct trusted_proxies trusted;

@@ -321,6 +321,9 @@ const struct keys_key keys_all[] = {
         .doc = "offer HTTP/2 over TLS (ALPN), also on the admin API's TLS port"),
     KEY("proxy.enable_h2c", KEYS_BOOL, proxy.enable_h2c,
         .doc = "accept cleartext HTTP/2 (h2c) with prior knowledge on proxy.port"),
+    KEY("proxy.enable_http3", KEYS_BOOL, proxy.enable_http3,
+        .doc = "serve HTTP/3 (QUIC) on the UDP ports of proxy.tls.port and of all https listeners, "
+               "and announce it with Alt-Svc"),
     KEY("proxy.io_uring", KEYS_BOOL, proxy.io_uring, .default_int = 1,
         .doc = "batch socket writes with io_uring where it is available; set to false if a "
                "seccomp filter kills processes that call it"),

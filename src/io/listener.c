@@ -26,7 +26,7 @@
 #include "io/sock.h"
 #include "io/timeout.h"
 
-enum { WARN_INTERVAL_MS = 1000, RETRY_MS = 10 };
+enum { WARN_INTERVAL_MS = 1000, RETRY_MS = 10, UDP_BUFFER = 4 << 20 };
 
 struct listener {
     struct loop *loop;
@@ -65,9 +65,9 @@ static bool is_dual_stack(const struct listener_address *a, const union address 
            IN6_IS_ADDR_UNSPECIFIED(&address->in6.sin6_addr);
 }
 
-static int open_socket(int family)
+static int open_socket(const struct listener_address *a, int family)
 {
-    return socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    return socket(family, (a->udp ? SOCK_DGRAM : SOCK_STREAM) | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 }
 
 /* Converts the address; *len is its length for bind(). */
@@ -145,20 +145,34 @@ static const char *reason(int error)
     return strerrordesc_np(error);
 }
 
+/* Packets may queue before a reader sets its own options, and it needs their destinations. The
+ * kernel limits the buffers to net.core.rmem_max and wmem_max. */
+static void tune_udp(int fd, int family)
+{
+    set_option(fd, SOL_SOCKET, SO_RCVBUF, UDP_BUFFER);
+    set_option(fd, SOL_SOCKET, SO_SNDBUF, UDP_BUFFER);
+    set_option(fd, IPPROTO_IP, IP_PKTINFO, 1);
+    if (family == AF_INET6)
+        set_option(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1);
+}
+
+/* With UDP, SO_REUSEADDR would let two servers share a port. */
 static bool bind_address(int fd, const struct listener_address *a, const union address *address,
                          socklen_t len)
 {
     if (address->any.sa_family == AF_UNIX) {
         remove_stale_socket(address);
+    } else if (a->udp) {
+        tune_udp(fd, address->any.sa_family);
     } else {
         set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1);
         sock_tune(fd);
-        if (a->reuseport)
-            set_option(fd, SOL_SOCKET, SO_REUSEPORT, 1);
     }
+    if (a->reuseport)
+        set_option(fd, SOL_SOCKET, SO_REUSEPORT, 1);
     if (address->any.sa_family == AF_INET6)
         set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, is_dual_stack(a, address) ? 0 : 1);
-    return bind(fd, &address->any, len) == 0 && listen(fd, LISTENER_BACKLOG) == 0;
+    return bind(fd, &address->any, len) == 0 && (a->udp || listen(fd, LISTENER_BACKLOG) == 0);
 }
 
 static enum err_code fail(const struct listener_address *a, int error, struct err *e)
@@ -179,12 +193,12 @@ enum err_code listener_bind(const struct listener_address *a, int *ret, struct e
     enum err_code code = to_address(a, &address, &len, e);
     if (code != ERR_OK)
         return code;
-    int fd = open_socket(address.any.sa_family);
+    int fd = open_socket(a, address.any.sa_family);
     if (fd < 0 && errno == EAFNOSUPPORT && is_dual_stack(a, &address)) {
         /* The kernel has no IPv6: fall back to the IPv4 wildcard address. */
         address = (union address){.in = {.sin_family = AF_INET, .sin_port = htons(a->port)}};
         len = sizeof(address.in);
-        fd = open_socket(AF_INET);
+        fd = open_socket(a, AF_INET);
     }
     if (fd < 0)
         return fail(a, errno, e);

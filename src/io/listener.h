@@ -21,6 +21,7 @@ struct listener_address {
     uint16_t port;
     struct str path; /* Unix socket path, or empty; a stale socket is replaced */
     bool reuseport;  /* SO_REUSEPORT: the kernel spreads connections over several sockets */
+    bool udp;        /* a socket for QUIC, which is only bound */
 };
 
 enum { LISTENER_BACKLOG = 4096 };

@@ -38,6 +38,12 @@ static inline bool model_listener_terminates(const struct model_listener *l)
            (l->protocol == MODEL_LISTENER_TLS && l->tls_mode == MODEL_LISTENER_TERMINATE);
 }
 
+/* Returns true if proxy.enable_http3 applies. UDP carries no PROXY header. */
+static inline bool model_listener_has_http3(const struct model_listener *l)
+{
+    return l->protocol == MODEL_LISTENER_HTTPS && l->proxy_protocol != MODEL_LISTENER_PROXY_ON;
+}
+
 static inline uint16_t model_listener_public_port(const struct model_listener *l)
 {
     return (uint16_t)(l->public_port != 0 ? l->public_port : l->port);

@@ -75,3 +75,8 @@ int port_channel_request(int channel, const uint16_t *ports, size_t n)
     errno = error;
     return sent ? pair[0] : -1;
 }
+
+int port_channel_request_udp(int channel, const struct port_channel_udp_request *request)
+{
+    return port_channel_request(channel, (const uint16_t[]){request->port, request->slot}, 2);
+}

@@ -6,7 +6,10 @@
  * keeps no state per child, and a request survives its upgrade. The format must stay compatible.
  *
  * - Control sends all ports that must be open. The reply has a struct port_channel_result for each.
- * - A worker sends one port. The reply carries its sockets, or none if it is not open. */
+ *   The ports that also need UDP follow once more, after a 0.
+ * - A worker sends one port. The reply carries its sockets, or none if it is not open.
+ * - For UDP, a worker sends a struct port_channel_udp_request. The reply carries the sockets of its
+ *   slot likewise, and has the port's index in the UDP board as a uint32_t. */
 #ifndef PROCESS_PORT_CHANNEL_H
 #define PROCESS_PORT_CHANNEL_H
 
@@ -16,6 +19,11 @@
 
 struct port_channel_result {
     char error[128]; /* "": the port is open */
+};
+
+struct port_channel_udp_request {
+    uint16_t port;
+    uint16_t slot;
 };
 
 struct port_channel_fds {
@@ -32,7 +40,8 @@ ssize_t port_channel_receive(int fd, void *data, size_t size, struct port_channe
 
 void port_channel_close_fds(struct port_channel_fds *fds);
 
-/* Sends a request. Returns the non-blocking socket of its reply, or -1 with errno set. */
+/* Send a request. Return the non-blocking socket of its reply, or -1 with errno set. */
 int port_channel_request(int channel, const uint16_t *ports, size_t n);
+int port_channel_request_udp(int channel, const struct port_channel_udp_request *request);
 
 #endif

@@ -19,6 +19,7 @@ void sockets_init(struct sockets *s)
 {
     for (size_t i = 0; i < ARRAY_LEN(s->fds); i++)
         s->fds[i] = i == STDOUT_FILENO || i == STDERR_FILENO ? (int)i : -1;
+    memset(&s->udp, 0, sizeof(s->udp));
 }
 
 /* Reads the bound port, which the kernel picks for port 0. */
@@ -204,6 +205,26 @@ enum err_code sockets_bind_port(const struct config *c, uint16_t port, int fds[C
     return ERR_OK;
 }
 
+/* Sockets that joined the group of another server would have wrong indexes for good. So the first
+ * bind is without SO_REUSEPORT. */
+enum err_code sockets_bind_udp(const struct launch *l, uint16_t port, int *fds, struct err *e)
+{
+    const struct model_strings *hosts = &l->config->proxy.hosts;
+    enum err_code code = ERR_OK;
+    for (size_t h = 0; h < hosts->n && code == ERR_OK; h++) {
+        struct listener_address address = {
+            .host = str_of(hosts->v[h]), .only_v6 = has_v4(hosts), .port = port, .udp = true};
+        int probe = -1;
+        code = listener_bind(&address, &probe, e);
+        if (code == ERR_OK)
+            (void)close(probe);
+        address.reuseport = true;
+        for (uint32_t slot = 0; slot < launch_slots(l) && code == ERR_OK; slot++)
+            code = listener_bind(&address, fds++, e);
+    }
+    return code;
+}
+
 uint16_t sockets_port(int fd)
 {
     int64_t port = 0;
@@ -264,6 +285,7 @@ size_t sockets_for(const struct sockets *s, enum launch_role role, int *fds)
     more += copy_fds(more, s->fds + LAUNCH_FD_PROXY, SOCKETS_ADMIN_MORE - LAUNCH_FD_PROXY);
     more += copy_fds(more, s->fds + SOCKETS_TLS, SOCKETS_ADMIN_TLS - SOCKETS_TLS);
     more += copy_fds(more, s->fds + SOCKETS_WAKEUPS, LAUNCH_WORKERS_MAX);
+    more += copy_fds(more, s->fds + SOCKETS_UDP_BOARD, 1);
     return (size_t)(more - fds);
 }
 
@@ -287,6 +309,11 @@ int sockets_of_wakeup(const struct launch *l, uint32_t worker)
 {
     const size_t ports = l->config->proxy.tls.enabled ? 2 : 1;
     return LAUNCH_FD_PROXY + (int)(ports * l->config->proxy.hosts.n * l->workers + worker);
+}
+
+int sockets_of_udp_board(const struct launch *l)
+{
+    return sockets_of_wakeup(l, l->workers); /* after the last of those */
 }
 
 size_t sockets_of_admin(const struct launch *l, int fds[CONFIG_HOSTS_MAX])

@@ -5,9 +5,13 @@
 
 #include <stddef.h>
 
+#include "base/vec.h"
 #include "process/launch.h"
 
 enum { SOCKETS_PORTS_MAX = 256 }; /* ports of listeners */
+
+/* Entries of a request from control: the TCP ports, a 0, and the UDP ports. */
+enum { SOCKETS_REQUEST_MAX = 2 * SOCKETS_PORTS_MAX + 1 };
 
 /* Layout after the fixed descriptors: the workers' sockets for the first proxy.host address, then
  * for the second, and so on; the remaining admin.host addresses; the admin.health_port sockets; the
@@ -25,11 +29,16 @@ enum {
     SOCKETS_STORE = SOCKETS_PORTS + SOCKETS_PORTS_MAX * CONFIG_HOSTS_MAX, /* store/store_files.h */
     SOCKETS_WAKEUPS =
         SOCKETS_STORE + 2, /* one eventfd per worker: server/worker/accept_balance.h */
-    SOCKETS_MAX = SOCKETS_WAKEUPS + LAUNCH_WORKERS_MAX,
+    SOCKETS_UDP_BOARD = SOCKETS_WAKEUPS + LAUNCH_WORKERS_MAX, /* process/udp_board.h */
+    SOCKETS_MAX,
 };
 
 struct sockets {
     int fds[SOCKETS_MAX]; /* -1: none */
+    /* By port, address and slot; -1: none. server/supervisor/udp_ports.h owns the list. */
+    struct {
+        VEC_OF(int);
+    } udp;
 };
 
 /* Initializes s with only stdout and stderr. */
@@ -60,6 +69,9 @@ size_t sockets_of_health(const struct launch *l, int fds[CONFIG_HOSTS_MAX]);
 /* In a worker: returns the wakeup descriptor of any worker. */
 int sockets_of_wakeup(const struct launch *l, uint32_t worker);
 
+/* In a worker: returns the descriptor of the UDP board. */
+int sockets_of_udp_board(const struct launch *l);
+
 /* In a child: returns its end of the port channel. */
 int sockets_of_channel(enum launch_role role);
 
@@ -70,6 +82,11 @@ int sockets_of_store(enum launch_role role);
 enum err_code sockets_bind_port(const struct config *c, uint16_t port, int fds[CONFIG_HOSTS_MAX],
                                 struct err *e) __attribute__((warn_unused_result));
 
+/* Binds a UDP port for each address of proxy.host and each slot, in that order. After a failure, the
+ * caller closes the descriptors that fds has got. */
+enum err_code sockets_bind_udp(const struct launch *l, uint16_t port, int *fds, struct err *e)
+    __attribute__((warn_unused_result));
+
 /* Returns the port that fd is bound to, or 0. */
 uint16_t sockets_port(int fd);
 
@@ -77,7 +94,7 @@ uint16_t sockets_port(int fd);
  * result. */
 char *sockets_format(const char *prefix, const struct model_strings *hosts, int64_t port);
 
-/* Closes the supervisor's copies of the listening sockets. */
+/* Closes the supervisor's copies of the listening sockets, except those for UDP. */
 void sockets_stop_listening(struct sockets *s);
 
 #endif

@@ -67,8 +67,8 @@ static const int NETWORK_CALLS[] = {
     SCMP_SYS(io_uring_enter),
     /* sockets: no bind() and no listen() */
     SCMP_SYS(accept4), SCMP_SYS(connect), SCMP_SYS(shutdown), SCMP_SYS(sendmsg),
-    SCMP_SYS(sendmmsg), SCMP_SYS(recvmsg), SCMP_SYS(setsockopt), SCMP_SYS(getsockopt),
-    SCMP_SYS(getsockname), SCMP_SYS(getpeername),
+    SCMP_SYS(sendmmsg), SCMP_SYS(recvmsg), SCMP_SYS(recvmmsg), SCMP_SYS(setsockopt),
+    SCMP_SYS(getsockopt), SCMP_SYS(getsockname), SCMP_SYS(getpeername),
     /* shared memory and LMDB's reader table */
     SCMP_SYS(memfd_create), SCMP_SYS(ftruncate),
     /* static files and cached bodies */

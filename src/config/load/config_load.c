@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/version.h"
 #include "codec/base64.h"
 #include "config/config.h"
 #include "config/etcd_login.h"
@@ -78,6 +79,20 @@ static void load_resources(struct config *c, json_t *top_level, struct report *r
     free(dir);
 }
 
+static void check_http3(const struct config *c, struct report *r)
+{
+    if (!c->proxy.enable_http3)
+        return;
+    if (c->proxy.proxy_protocol == CONFIG_PROXY_PROTOCOL_ON)
+        report_problem(r, "proxy.enable_http3",
+                       "cannot be combined with proxy.proxy_protocol, because UDP carries no PROXY "
+                       "header: remove one");
+    else if (!version_has_http3())
+        report_problem(r, "proxy.enable_http3",
+                       "this build has no HTTP/3, which needs OpenSSL 3.5, ngtcp2 and nghttp3 "
+                       "(Debian 13): use the tarball, the npm package or the image");
+}
+
 /* text is the file's, and tree its parsed form or NULL. */
 static struct config *build(json_t *tree, struct str text, const char *path, struct report *r)
 {
@@ -91,6 +106,7 @@ static struct config *build(json_t *tree, struct str text, const char *path, str
     legacy_keys_translate(tree, r);
     legacy_cluster_translate(tree, r);
     reader_read(tree, c, r);
+    check_http3(c, r);
     kubernetes_keys_resolve(tree, c, r);
     /* A file with sites was written for a release that reads the top level. */
     if (sites.document != NULL || !top_level_is_ignored(&top, text, c, r))

@@ -9,6 +9,7 @@
 #include "model/model.h"
 #include "policy/header_names.h"
 #include "proxy/client_ip.h"
+#include "proxy/forward/proxy_alt_svc.h"
 #include "proxy/forward/proxy_mtls.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_listener.h"
@@ -343,6 +344,13 @@ static bool set_all(struct http_headers *list, struct arena *a, const struct htt
     return true;
 }
 
+/* A global header takes precedence. */
+static bool set_alt_svc(const struct proxy_request *r, bool globals, struct http_headers *list)
+{
+    return (globals && http_head_find_name(&r->proxy->global_headers, STR("Alt-Svc")) != NULL) ||
+           proxy_alt_svc_set(r, list);
+}
+
 static bool copy_response(const struct proxy_request *r, const struct http_headers *from,
                           struct http_headers *ret)
 {
@@ -367,7 +375,8 @@ static bool copy_response(const struct proxy_request *r, const struct http_heade
         ret->v[ret->n++] = (struct http_header){STR("Date"), exchange_date(), HTTP_HEADER_DATE};
     if (!has_id)
         ret->v[ret->n++] = request_id(r);
-    return (!globals || add_all(ret, &r->down->arena, &p->global_headers)) &&
+    return (p->options.serves_http3 == NULL || set_alt_svc(r, globals, ret)) &&
+           (!globals || add_all(ret, &r->down->arena, &p->global_headers)) &&
            (r->limits == NULL || set_all(ret, &r->down->arena, &r->limits->headers)) &&
            (r->policy == NULL || proxy_policy_response_headers(r, ret));
 }

@@ -37,12 +37,16 @@ struct port {
     enum state state;
     bool is_requested; /* it is in the last request */
     struct port_channel_result result;
+    bool has_udp; /* for HTTP/3 */
+    enum state udp_state;
+    struct port_channel_result udp_result;
 };
 
 struct entry {
     char *name;
     uint64_t revision;
     int64_t protocol;
+    bool has_http3;
     size_t port; /* index in ports */
 };
 
@@ -63,7 +67,7 @@ struct listener_ports {
     int reply;
     struct timeout retry;
     uint64_t failures;
-    struct port_channel_result results[SOCKETS_PORTS_MAX]; /* of the last reply */
+    struct port_channel_result results[SOCKETS_REQUEST_MAX]; /* of the last reply */
 };
 
 static void table_finish(struct table *t)
@@ -87,15 +91,19 @@ struct loader {
     struct table *fresh;
     const struct table *old; /* sorted by name, like the store */
     size_t next;             /* in old */
+    bool enable_http3;
 };
 
-static void add_entry(struct table *t, const char *name, uint64_t revision, int64_t protocol,
-                      int64_t port)
+/* Copies the name, and sets the index of the port. */
+static void add_entry(struct table *t, struct entry entry, int64_t port)
 {
     const size_t at = position(t, port);
     if (at == t->ports.n)
         vec_push(&t->ports, ((struct port){.number = (uint16_t)port}));
-    vec_push(t, ((struct entry){mem_strdup(name), revision, protocol, at}));
+    t->ports.v[at].has_udp |= entry.has_http3;
+    entry.name = mem_strdup(entry.name);
+    entry.port = at;
+    vec_push(t, entry);
 }
 
 /* Decodes only the listeners that changed, because their certificates are large. */
@@ -110,17 +118,30 @@ static bool add_stored(void *user, struct str key, struct str value)
            str_cmp(str_of(l->old->v[l->next].name), ref.name) <= 0) {
         const struct entry *old = &l->old->v[l->next++];
         if (old->revision == revision && str_eq(str_of(old->name), ref.name)) {
-            add_entry(l->fresh, old->name, revision, old->protocol,
-                      l->old->ports.v[old->port].number);
+            add_entry(l->fresh, *old, l->old->ports.v[old->port].number);
             return true;
         }
     }
     struct model_resource *r = model_decode_stored(MODEL_LISTENER, store_value_json(value), &e);
     if (r == NULL)
         return true; /* the workers log it */
-    add_entry(l->fresh, r->listener.name, revision, r->listener.protocol, r->listener.port);
+    const struct entry entry = {.name = r->listener.name,
+                                .revision = revision,
+                                .protocol = r->listener.protocol,
+                                .has_http3 =
+                                    l->enable_http3 && model_listener_has_http3(&r->listener)};
+    add_entry(l->fresh, entry, r->listener.port);
     model_destroy(r);
     return true;
+}
+
+static void keep_state(struct port *fresh, const struct port *old)
+{
+    const bool has_udp = fresh->has_udp;
+    *fresh = *old;
+    fresh->has_udp = has_udp;
+    if (!has_udp)
+        fresh->udp_state = PENDING;
 }
 
 /* Ports that stay keep their state. */
@@ -134,13 +155,13 @@ static bool load(struct listener_ports *p)
         return false;
     }
     store_each(read, STORE_RESOURCES, PREFIX, STR(""), add_stored,
-               &(struct loader){&fresh, &p->table, 0});
+               &(struct loader){&fresh, &p->table, 0, p->config->proxy.enable_http3});
     store_read_end(read);
     for (size_t i = 0; i < p->table.ports.n; i++) {
         const struct port *old = &p->table.ports.v[i];
         const size_t at = position(&fresh, old->number);
         if (at < fresh.ports.n)
-            fresh.ports.v[at] = *old;
+            keep_state(&fresh.ports.v[at], old);
         else if (old->state == LISTENING)
             log_info("server", "closing port %u: it has no listener", old->number);
     }
@@ -191,6 +212,22 @@ static void forget_reply(struct listener_ports *p)
     (void)close(p->reply);
 }
 
+/* The supervisor logs these, and reports their failures. k is the index of the first result. */
+static void read_udp_results(struct listener_ports *p, size_t k, size_t count)
+{
+    for (size_t i = 0; i < p->table.ports.n; i++) {
+        struct port *port = &p->table.ports.v[i];
+        if (!port->is_requested || !port->has_udp)
+            continue;
+        if (k < count) {
+            port->udp_result = p->results[k];
+            port->udp_state = port->udp_result.error[0] == '\0' ? LISTENING : FAILED;
+        }
+        if (k++ >= count || port->udp_state != LISTENING)
+            timeout_set(&p->retry, RETRY_MS);
+    }
+}
+
 static void on_reply(void *user, int events)
 {
     struct listener_ports *p = user;
@@ -201,7 +238,8 @@ static void on_reply(void *user, int events)
         return;
     forget_reply(p);
     const size_t count = len > 0 ? (size_t)len / sizeof(p->results[0]) : 0;
-    for (size_t i = 0, k = 0; i < p->table.ports.n; i++) {
+    size_t k = 0;
+    for (size_t i = 0; i < p->table.ports.n; i++) {
         const struct port *port = &p->table.ports.v[i];
         if (!port->is_requested)
             continue;
@@ -210,12 +248,25 @@ static void on_reply(void *user, int events)
         if (k++ >= count || port->state != LISTENING)
             timeout_set(&p->retry, RETRY_MS);
     }
+    read_udp_results(p, k + 1, count);
+}
+
+/* Appends to the n TCP ports of a request, and returns its new length. */
+static size_t add_udp_ports(const struct table *t, uint16_t numbers[SOCKETS_REQUEST_MAX], size_t n)
+{
+    size_t end = n + 1;
+    numbers[n] = 0;
+    for (size_t i = 0; i < t->ports.n; i++) {
+        if (t->ports.v[i].is_requested && t->ports.v[i].has_udp)
+            numbers[end++] = t->ports.v[i].number;
+    }
+    return end > n + 1 ? end : n;
 }
 
 /* A newer request replaces one that has no reply yet. The supervisor handles them in order. */
 static void request(struct listener_ports *p)
 {
-    uint16_t numbers[SOCKETS_PORTS_MAX] = {0};
+    uint16_t numbers[SOCKETS_REQUEST_MAX] = {0};
     size_t n = 0;
     forget_reply(p);
     timeout_clear(&p->retry);
@@ -224,12 +275,13 @@ static void request(struct listener_ports *p)
         struct port *port = &p->table.ports.v[i];
         const bool is_allowed =
             model_listener_in_ranges(&p->config->proxy.listener_ports, port->number);
-        port->is_requested = is_allowed && n < ARRAY_LEN(numbers);
+        port->is_requested = is_allowed && n < SOCKETS_PORTS_MAX;
         if (port->is_requested)
             numbers[n++] = port->number;
         else
             set_state(p, i, is_allowed ? "too many ports" : "it is not in proxy.listener_ports");
     }
+    n = add_udp_ports(&p->table, numbers, n);
     p->reply =
         p->is_stale ? -1 : port_channel_request(sockets_of_channel(LAUNCH_CONTROL), numbers, n);
     if (p->reply < 0) {
@@ -255,19 +307,31 @@ static void update(struct listener_ports *p)
         on_reply(p, POLLER_READ);
 }
 
+static const char *const STATES[] = {
+    [PENDING] = "pending", [LISTENING] = "listening", [FAILED] = "failed"};
+
+/* A port that is not bound for TCP fails for the same reason. */
+static json_t *http3_status(const struct port *port)
+{
+    const enum state state = port->state == FAILED ? FAILED : port->udp_state;
+    const char *error = port->state == FAILED ? port->result.error : port->udp_result.error;
+    return json_pack("{s:s, s:o}", "state", STATES[state], "error",
+                     json_text_string(str_of(state == FAILED ? error : "")));
+}
+
 json_t *listener_ports_status(const struct listener_ports *p)
 {
-    static const char *const states[] = {
-        [PENDING] = "pending", [LISTENING] = "listening", [FAILED] = "failed"};
     json_t *rows = json_array();
     for (size_t i = 0; p != NULL && i < p->table.n; i++) {
         const struct entry *l = &p->table.v[i];
         const struct port *port = &p->table.ports.v[l->port];
-        (void)json_array_append_new(
-            rows, json_pack("{s:o, s:i, s:s, s:s, s:o}", "name", json_text_string(str_of(l->name)),
-                            "port", (int)port->number, "protocol",
-                            model_listener_protocol_name(l->protocol), "state", states[port->state],
-                            "error", json_text_string(str_of(port->result.error))));
+        json_t *row = json_pack(
+            "{s:o, s:i, s:s, s:s, s:o}", "name", json_text_string(str_of(l->name)), "port",
+            (int)port->number, "protocol", model_listener_protocol_name(l->protocol), "state",
+            STATES[port->state], "error", json_text_string(str_of(port->result.error)));
+        if (l->has_http3)
+            (void)json_object_set_new(row, "http3", http3_status(port));
+        (void)json_array_append_new(rows, row);
     }
     return rows;
 }

@@ -16,7 +16,7 @@
 #include "store/store_files.h"
 #include "store/store_lock.h"
 
-enum { TEXT_MAX = 1024 * 1024 };
+enum { TEXT_MAX = 32 * 1024 * 1024 };
 
 static json_t *write_process(const struct handover_process *p, uint32_t slot)
 {
@@ -43,11 +43,17 @@ static json_t *write_for_earlier_releases(const struct handover *h)
     return list;
 }
 
+static json_t *write_fds(const int *fds, size_t n)
+{
+    json_t *list = json_array();
+    for (size_t i = 0; i < n; i++)
+        (void)json_array_append_new(list, json_integer(fds[i]));
+    return list;
+}
+
 enum err_code handover_write(const struct handover *h, int *fd, struct err *e)
 {
-    json_t *fds = json_array();
-    for (size_t i = 0; i < ARRAY_LEN(h->sockets.fds); i++)
-        (void)json_array_append_new(fds, json_integer(h->sockets.fds[i]));
+    json_t *fds = write_fds(h->sockets.fds, ARRAY_LEN(h->sockets.fds));
     json_t *children = json_array();
     for (size_t i = 0; i < h->n; i++)
         (void)json_array_append_new(children, write_process(&h->v[i], h->v[i].identity.slot));
@@ -57,6 +63,7 @@ enum err_code handover_write(const struct handover *h, int *fd, struct err *e)
                              h->storage.lock_fd, "processes", write_for_earlier_releases(h));
     (void)json_object_set_new(json, "children", children);
     (void)json_object_set_new(json, "store_format", json_integer((json_int_t)h->store_format));
+    (void)json_object_set_new(json, "udp", write_fds(h->sockets.udp.v, h->sockets.udp.n));
     struct buf text;
     buf_init(&text, TEXT_MAX);
     enum err_code rc = ERR_OK;
@@ -83,6 +90,9 @@ static void read_members(const json_t *json, struct handover *h)
     sockets_init(&h->sockets);
     for (size_t i = STDERR_FILENO + 1; i < json_array_size(fds) && i < SOCKETS_MAX; i++)
         h->sockets.fds[i] = (int)json_integer_value(json_array_get(fds, i));
+    const json_t *udp = json_object_get(json, "udp");
+    for (size_t i = 0; i < json_array_size(udp); i++)
+        vec_push(&h->sockets.udp, (int)json_integer_value(json_array_get(udp, i)));
     h->storage = (struct storage_dir){
         .path = mem_strdup(json_string_value(json_object_get(json, "storage"))),
         .lock_fd = int_at(json, "lock"),
@@ -167,10 +177,17 @@ void handover_finish(struct handover *h)
     *h = (struct handover){0};
 }
 
+static void keep_open(const int *fds, size_t n, bool keep)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (fds[i] >= 0)
+            (void)fcntl(fds[i], F_SETFD, keep ? 0 : FD_CLOEXEC);
+    }
+}
+
 void handover_keep_open(const struct handover *h, bool keep)
 {
-    for (size_t i = STDERR_FILENO + 1; i < ARRAY_LEN(h->sockets.fds); i++) {
-        if (h->sockets.fds[i] >= 0)
-            (void)fcntl(h->sockets.fds[i], F_SETFD, keep ? 0 : FD_CLOEXEC);
-    }
+    enum { FIRST = STDERR_FILENO + 1 };
+    keep_open(h->sockets.fds + FIRST, ARRAY_LEN(h->sockets.fds) - FIRST, keep);
+    keep_open(h->sockets.udp.v, h->sockets.udp.n, keep);
 }

@@ -41,7 +41,7 @@ enum err_code handover_read(int fd, struct handover *ret, struct err *e)
  * lock. */
 void handover_recover_lock(struct handover *h, const char *dir);
 
-/* Frees h's memory; descriptors stay open. */
+/* Frees h's memory except sockets.udp, which goes with the sockets; descriptors stay open. */
 void handover_finish(struct handover *h);
 
 /* Sets whether the descriptors, including the storage lock, stay open across execve(). */

@@ -9,16 +9,18 @@
 #include "base/mem.h"
 #include "io/poller.h"
 #include "process/port_channel.h"
+#include "server/supervisor/udp_ports.h"
 
 enum { SLOTS = SOCKETS_PORTS_MAX };
 
 struct port_broker {
     struct sockets *sockets;
+    struct udp_ports *udp;
     const struct launch *launch;
     struct poller *control;
     struct poller *workers;
     uint16_t ports[SLOTS]; /* 0: the slot is free */
-    struct port_channel_result results[SLOTS];
+    struct port_channel_result results[SOCKETS_REQUEST_MAX];
 };
 
 static int *fds_of(const struct port_broker *b, size_t slot)
@@ -65,40 +67,63 @@ static void open_port(struct port_broker *b, uint16_t port, struct port_channel_
 static void on_control_request(void *user, int events)
 {
     struct port_broker *b = user;
-    uint16_t wanted[SLOTS];
+    uint16_t wanted[SOCKETS_REQUEST_MAX];
     struct port_channel_fds reply;
     (void)events;
     const ssize_t len = port_channel_receive(b->sockets->fds[SOCKETS_CONTROL_CHANNEL], wanted,
                                              sizeof(wanted), &reply);
     if (len < 0 || reply.n == 0)
         return;
-    const size_t n = (size_t)len / sizeof(wanted[0]);
+    const size_t all = (size_t)len / sizeof(wanted[0]);
+    const size_t n = position(wanted, all < SLOTS ? all : SLOTS, 0);
     for (size_t slot = 0; slot < SLOTS; slot++) {
         if (position(wanted, n, b->ports[slot]) == n)
             close_port(b, slot);
     }
     for (size_t i = 0; i < n; i++)
         open_port(b, wanted[i], &b->results[i]);
-    (void)port_channel_send(reply.v[0], b->results, n * sizeof(b->results[0]),
+    for (size_t i = n; i < all; i++) { /* UDP is not bound without TCP */
+        const size_t tcp = position(wanted, n, wanted[i]);
+        b->results[i] = tcp < n ? b->results[tcp] : (struct port_channel_result){0};
+    }
+    udp_ports_set_listeners(b->udp, wanted + n, all - n, b->results + n);
+    (void)port_channel_send(reply.v[0], b->results, all * sizeof(b->results[0]),
                             &(struct port_channel_fds){0});
     port_channel_close_fds(&reply);
 }
 
-static void on_worker_request(void *user, int events)
+static void send_tcp_sockets(const struct port_broker *b, uint16_t port, int reply)
 {
-    const struct port_broker *b = user;
-    uint16_t port = 0;
-    struct port_channel_fds reply;
     struct port_channel_fds found = {0};
-    (void)events;
-    const ssize_t len =
-        port_channel_receive(b->sockets->fds[SOCKETS_WORKER_CHANNEL], &port, sizeof(port), &reply);
-    if (len < 0 || reply.n == 0)
-        return;
     const size_t slot = position(b->ports, SLOTS, port);
     for (size_t i = 0; slot < SLOTS && i < CONFIG_HOSTS_MAX && fds_of(b, slot)[i] >= 0; i++)
         found.v[found.n++] = fds_of(b, slot)[i];
-    (void)port_channel_send(reply.v[0], &port, sizeof(port), &found);
+    (void)port_channel_send(reply, &port, sizeof(port), &found);
+}
+
+static void send_udp_sockets(const struct port_broker *b,
+                             const struct port_channel_udp_request *request, int reply)
+{
+    uint32_t index = 0;
+    const struct port_channel_fds found = udp_ports_lend(b->udp, request, &index);
+    (void)port_channel_send(reply, &index, sizeof(index), &found);
+}
+
+/* A request for TCP has only the port. */
+static void on_worker_request(void *user, int events)
+{
+    const struct port_broker *b = user;
+    struct port_channel_udp_request request = {0};
+    struct port_channel_fds reply;
+    (void)events;
+    const ssize_t len = port_channel_receive(b->sockets->fds[SOCKETS_WORKER_CHANNEL], &request,
+                                             sizeof(request), &reply);
+    if (len < 0 || reply.n == 0)
+        return;
+    if ((size_t)len == sizeof(request))
+        send_udp_sockets(b, &request, reply.v[0]);
+    else
+        send_tcp_sockets(b, request.port, reply.v[0]);
     port_channel_close_fds(&reply);
 }
 
@@ -109,7 +134,7 @@ static bool open_channel(int *fds)
 }
 
 struct port_broker *port_broker_create(struct loop *loop, struct sockets *sockets,
-                                       const struct launch *l, struct err *e)
+                                       struct udp_ports *udp, const struct launch *l, struct err *e)
 {
     int *control = &sockets->fds[SOCKETS_CONTROL_CHANNEL];
     int *workers = &sockets->fds[SOCKETS_WORKER_CHANNEL];
@@ -119,6 +144,7 @@ struct port_broker *port_broker_create(struct loop *loop, struct sockets *socket
     }
     struct port_broker *b = mem_calloc(1, sizeof(*b));
     b->sockets = sockets;
+    b->udp = udp;
     b->launch = l;
     for (size_t slot = 0; slot < SLOTS; slot++)
         b->ports[slot] = sockets_port(fds_of(b, slot)[0]);

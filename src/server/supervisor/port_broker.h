@@ -8,11 +8,13 @@
 
 struct loop;
 struct port_broker;
+struct udp_ports;
 
-/* Creates the channels unless they were inherited; call it before a child starts. sockets and l are
- * borrowed. Returns NULL with e set on failure. */
+/* Creates the channels unless they were inherited; call it before a child starts. sockets, udp and l
+ * are borrowed. Returns NULL with e set on failure. */
 struct port_broker *port_broker_create(struct loop *loop, struct sockets *sockets,
-                                       const struct launch *l, struct err *e);
+                                       struct udp_ports *udp, const struct launch *l,
+                                       struct err *e);
 
 /* Stops responding, and closes nothing. b may be NULL. */
 void port_broker_destroy(struct port_broker *b);

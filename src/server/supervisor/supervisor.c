@@ -49,6 +49,7 @@
 #include "server/supervisor/reload_requests.h"
 #include "server/supervisor/self_signed.h"
 #include "server/supervisor/systemd_notify.h"
+#include "server/supervisor/udp_ports.h"
 #include "server/supervisor/upgrade_check.h"
 #include "server/worker/worker.h"
 
@@ -62,6 +63,7 @@ struct supervisor {
     struct store_files files;
     struct sockets sockets;
     struct port_broker *ports; /* NULL while stopping */
+    struct udp_ports *udp;
     struct scoreboard *scoreboard;
     struct node_segment *node;
     struct process_slot_shared shared;
@@ -318,6 +320,8 @@ static void on_watch(struct timeout *t)
         if (sv->process_slots[i].role == LAUNCH_WORKER)
             process_slot_watch(&sv->process_slots[i], now);
     }
+    udp_ports_step(sv->udp,
+                   now); /* a replacement gets new connections before the old one retires */
     if (!sv->shared.stopping)
         reconfigure_step(&sv->reconfigure);
     if (sv->announced)
@@ -369,7 +373,10 @@ static bool create_scoreboard(struct supervisor *sv, struct err *e)
 
 static bool open_ports(struct supervisor *sv, struct err *e)
 {
-    sv->ports = port_broker_create(sv->loop, &sv->sockets, &sv->launch, e);
+    sv->udp = udp_ports_create(&sv->sockets, &sv->launch, e);
+    if (sv->udp == NULL)
+        return false;
+    sv->ports = port_broker_create(sv->loop, &sv->sockets, sv->udp, &sv->launch, e);
     return sv->ports != NULL && sockets_open_wakeups(&sv->sockets, &sv->launch, e) == ERR_OK;
 }
 
@@ -435,6 +442,7 @@ static void init_slots(struct supervisor *sv)
     for (size_t i = 0; i < sv->slot_count; i++)
         process_slot_init(&sv->process_slots[i], &sv->shared,
                           i == 0 ? LAUNCH_CONTROL : LAUNCH_WORKER, i == 0 ? 0 : (uint32_t)(i - 1));
+    udp_ports_set_workers(sv->udp, sv->process_slots + 1);
     reconfigure_init(&sv->reconfigure, sv->process_slots, sv->slot_count);
 }
 
@@ -533,6 +541,7 @@ static void finish(struct supervisor *sv)
         process_slot_finish(&sv->process_slots[i]);
     free(sv->process_slots);
     port_broker_destroy(sv->ports);
+    udp_ports_destroy(sv->udp);
     readiness_destroy(sv->ready);
     reload_requests_destroy(sv->reloads);
     reconfigure_finish(&sv->reconfigure);

@@ -59,6 +59,7 @@
 #include "server/worker/worker_scripts.h"
 #include "server/worker/worker_siblings.h"
 #include "server/worker/worker_tcp.h"
+#include "server/worker/worker_udp.h"
 #include "telemetry/otlp_batch.h"
 
 enum {
@@ -124,6 +125,7 @@ static void stop(struct worker *w)
     for (uint32_t i = 0; i < w->launch->workers; i++)
         listeners_stop(w->listeners[i]);
     worker_ports_stop(w->ports);
+    worker_udp_stop(w->udp);
     accept_balance_stop(w->balance);
     atomic_store(&w->page->serves, 0); /* once this is visible, nothing more is accepted */
     timeout_set(&w->drain, DRAIN_AFTER_MS);
@@ -258,6 +260,12 @@ static void on_port_removed(void *user, uint16_t port)
     http_server_drain_port(w->http, port);
 }
 
+static void on_ports_updated(void *user)
+{
+    const struct worker *w = user;
+    worker_udp_update(w->udp);
+}
+
 static void on_request(void *user, struct exchange *x)
 {
     struct worker *w = user;
@@ -300,6 +308,7 @@ static void on_loaded(void *user)
     note_stall(w);
     w->serving = true;
     listeners_start(w->listeners[w->index]);
+    worker_udp_start(w->udp);
     accept_balance_start(w->balance);
     atomic_store(&w->page->serves, (uint64_t)w->index + 1);
     timeout_set(&w->heartbeat, HEARTBEAT_MS);
@@ -460,7 +469,9 @@ static void open_listeners(struct worker *w)
                                                                     .gate = gate,
                                                                     .on_accept = on_port_socket,
                                                                     .on_removed = on_port_removed,
+                                                                    .on_updated = on_ports_updated,
                                                                     .user = w});
+    w->udp = worker_udp_create(w);
 }
 
 static void open_replica(struct worker *w)
@@ -501,6 +512,8 @@ static void finish(struct worker *w)
     signals_stop(w->term);
     signals_stop(w->retire);
     signals_stop(w->reopen);
+    worker_udp_destroy(w->udp);
+    w->udp = NULL;
     tcp_server_destroy(w->tcp);
     http_server_destroy(w->http);
     server_certs_destroy(w->certs);

@@ -53,6 +53,7 @@ struct worker {
     struct listeners *listeners[LAUNCH_WORKERS_MAX];
     struct accept_balance *balance;
     struct worker_ports *ports; /* of the listener resources */
+    struct worker_udp *udp;     /* NULL: no HTTP/3 */
     struct timeout heartbeat;
     uint64_t turns;    /* of the loop, at the last heartbeat */
     uint64_t sleep_ms; /* until the next heartbeat, if the worker stays idle */

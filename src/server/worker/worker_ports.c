@@ -158,6 +158,7 @@ static void on_update(struct loop_task *t)
     }
     if (!ps->stopped)
         catalog_listeners_each_port(all, keep_port, ps);
+    ps->options.on_updated(ps->options.user);
 }
 
 static void on_changed(void *user)

@@ -20,6 +20,7 @@ struct worker_ports_options {
                       enum model_listener_protocol protocol);
     /* The port has no listener any more, or has another protocol. */
     void (*on_removed)(void *user, uint16_t port);
+    void (*on_updated)(void *user); /* after each change of the listeners */
     void *user;
 };
 

@@ -16,6 +16,7 @@
 #include "proxy/pipeline/proxy.h"
 #include "server/worker/replica.h"
 #include "server/worker/worker_internal.h"
+#include "server/worker/worker_udp.h"
 #include "store/store.h"
 #include "telemetry/trace_export.h"
 
@@ -69,6 +70,12 @@ static uint64_t oldest_format(void *user)
     const uint32_t others = atomic_load(&w->scoreboard->cluster_format);
     const uint32_t format = own != 0 ? own : STORE_FORMAT;
     return others != 0 && others < format ? others : format;
+}
+
+static bool serves_http3(void *user, uint16_t port)
+{
+    const struct worker *w = user;
+    return worker_udp_serves(w->udp, port);
 }
 
 /* A failure is not fatal: requests are served without an access log. */
@@ -172,6 +179,7 @@ void worker_proxy_open(struct worker *w)
     options.read_session = read_session;
     options.has_state = w->launch->state_store != NULL ? has_state : NULL;
     options.oldest_format = oldest_format;
+    options.serves_http3 = c->proxy.enable_http3 ? serves_http3 : NULL;
     options.find_country = c->proxy.geoip_file[0] != '\0' ? worker_geoip_find : NULL;
     options.find_country_user = &w->geoip;
     options.config = c;
