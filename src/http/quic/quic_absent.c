@@ -1,8 +1,8 @@
 /* Replaces this folder in a build without the QUIC libraries. No server can be created there. */
-#include "http/quic/quic_server.h"
-
 #include <assert.h>
 #include <stdlib.h>
+
+#include "http/quic/quic_server.h"
 
 struct quic_server *quic_server_create(struct http_server *http,
                                        const struct quic_server_options *options)

@@ -49,7 +49,7 @@ struct quic_endpoint *quic_server_listen(struct quic_server *s, int fd, uint16_t
 void quic_server_drain_endpoint(struct quic_endpoint *e, void (*done)(void *user), void *user);
 
 /* Closes the socket's connections now and frees e, which may be NULL. The caller may then close the
- * socket. Do not call it from an exchange's event. */
+ * socket. Open exchanges are reset at the end of the turn. */
 void quic_server_close_endpoint(struct quic_endpoint *e);
 
 /* Stops accepting connections. A new client gets a Retry that leads to the successor, or is
