@@ -1,10 +1,11 @@
-// The clients: HTTP/1.1 and HTTP/2 with and without TLS, WebSockets and TCP. Unless the upstreams
-// are calm, they stall, disconnect and send invalid credentials.
+// The clients: HTTP/1.1 and HTTP/2 with and without TLS, HTTP/3, WebSockets and TCP. Unless the
+// upstreams are calm, they stall, disconnect and send invalid credentials.
 import http from 'node:http';
 import http2 from 'node:http2';
 import https from 'node:https';
 import net from 'node:net';
 import tls from 'node:tls';
+import * as http3 from '../http3/client.mjs';
 import { FEATURES, GUARDS } from './features.mjs';
 import { RANGE, checkExchange } from './invariants.mjs';
 import { count, fault } from './ledger.mjs';
@@ -13,13 +14,15 @@ import { SIZES, content, dribble, ignore } from './random.mjs';
 const HOST = '127.0.0.1';
 // Longer than all stalls and retries of a request, and shorter than the gateway's timeouts.
 const HANG_MS = 25000;
+// aioquic notices a closed port or a killed worker only by its idle timeout.
+const QUIC_IDLE_SECONDS = 4;
 // Ways to write /site/admin/FILE below the open prefix /site.
 const SPELLINGS = ['/admin/', 'admin%2F', 'admin;v=1/', 'x/..;/admin/', 'x%2F..%2Fadmin/'];
 
 export class Clients {
     #world;
     #agents = { http: new http.Agent({ keepAlive: true }), https: new https.Agent({ keepAlive: true }) };
-    #sessions = new Map(); // the current HTTP/2 session by origin and certificate
+    #sessions = new Map(); // the current HTTP/2 or HTTP/3 session by origin and certificate
     #allSessions = new Set();
     #serial = 0;
 
@@ -41,6 +44,7 @@ export class Clients {
         for (const name of stored.features) FEATURES[name].sign?.(request, r, world);
         const exchange = { request, route: stored.resource, ...await this.#send(r, request) };
         count(exchange.outcome === 'whole' ? `status ${exchange.response.status}` : exchange.outcome);
+        if (request.h3) count(`HTTP/3 ${exchange.outcome}`);
         checkExchange(exchange);
         exchange.succeeded = exchange.outcome === 'whole' && exchange.response.status < 400 && !request.grpc;
         exchange.acted = exchange.succeeded && world.isCurrent(stored) ? this.#actedFeatures(exchange, stored) : [];
@@ -76,7 +80,8 @@ export class Clients {
     #plan(r, slot) {
         const { calm } = this.#world;
         const request = this.#connectionTo(r, slot);
-        request.h2 = r.odds(0.5);
+        request.h3 = this.#world.hasHttp3 && request.scheme === 'https' && r.odds(0.6);
+        request.h2 = request.h3 || r.odds(0.5); // both clients have the same interface
         request.method = calm ? 'GET' : r.pick(['GET', 'GET', 'GET', 'GET', 'GET', 'HEAD', 'POST', 'PUT', 'DELETE']);
         request.file = calm || r.odds(0.4) ? `k${r.pick([0, 2])}_5000.txt` : `k${r.below(4)}_${r.pick(SIZES)}.txt`;
         request.spelling = !calm && slot.name === 'site' && r.odds(0.3) ? r.pick(SPELLINGS) : '';
@@ -105,10 +110,12 @@ export class Clients {
 
     #session(request) {
         const origin = `${request.scheme}://${HOST}:${request.port}`;
-        const key = `${origin} ${request.certificate?.certFile}`;
+        const key = `${origin} ${request.certificate?.certFile} ${request.h3}`;
         let session = this.#sessions.get(key);
         if (session && !session.closed && !session.destroyed) return session;
-        session = http2.connect(origin, this.#tlsOptions(request)).on('error', ignore).on('close', () => this.#allSessions.delete(session));
+        const { certFile, keyFile } = request.certificate ?? {};
+        session = request.h3 ? http3.connect({ port: request.port, certFile, keyFile, idleSeconds: QUIC_IDLE_SECONDS }) : http2.connect(origin, this.#tlsOptions(request));
+        session.on('error', ignore).on('close', () => this.#allSessions.delete(session));
         this.#sessions.set(key, session);
         this.#allSessions.add(session);
         return session;

@@ -1,7 +1,7 @@
 // The combination test: routes get seeded random combinations of features, and change while clients
 // and upstreams stall and disconnect. docs/internals/combination-test.md describes it.
 //
-//   [SEED=1] [DURATION=60 | EXCHANGES=N] [CLIENTS=16] node tests/combination/run.mjs
+//   [SEED=1] [DURATION=60 | EXCHANGES=N] [CLIENTS=16] [HTTP3=1] node tests/combination/run.mjs
 import { readFileSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CHANGES } from './changes.mjs';
@@ -109,6 +109,7 @@ await stop();
 
 const unused = Object.keys(FEATURES).filter((name) => !acted[name]);
 if (EXCHANGES > 0 && unused.length > 0) fault('a feature is left out', unused);
+if (world.hasHttp3 && !counts['HTTP/3 whole']) fault('no exchange uses HTTP/3', counts);
 const [rarest] = Object.entries(acted).sort((a, b) => a[1] - b[1]);
 console.log(`outcomes: ${JSON.stringify(counts)}`);
 console.log(`features with an effect under load: ${Object.keys(acted).length} of ${Object.keys(FEATURES).length}; the rarest: ${rarest}`);

@@ -31,6 +31,7 @@ export class World {
     acknowledged = new Map(); // by path in the admin API: the response of its last write
     sessions = new Map(); // MCP session IDs by caller
     revokedKeys = [];
+    hasHttp3 = process.env.HTTP3 === '1';
     #writing = new Set();
 
     get calm() {
@@ -70,6 +71,7 @@ export class World {
             proxy: {
                 port: ports.plain,
                 enable_h2c: true,
+                enable_http3: this.hasHttp3,
                 tls: { port: ports.tls, cert_file: certificate.certFile, key_file: certificate.keyFile },
                 listener_ports: [ports.http, ports.https, ports.tcp, ports.tunnel].map(String),
                 client_transport: { dns_server: upstreams.dns },

@@ -46,7 +46,24 @@ static void old_keys_are_accepted_for_a_while(void **state)
     assert_memory_equal(&again, &sealed, sizeof(again));
 }
 
+static void a_branch_has_other_keys(void **state)
+{
+    (void)state;
+    struct tls_tickets tcp = {.secret = "one", .len = 3};
+    struct tls_tickets quic;
+    struct tls_tickets again;
+    struct tls_ticket_key sealed;
+    struct tls_ticket_key found;
+    bool old = false;
+    tls_tickets_branch(&tcp, STR("quic"), &quic);
+    tls_tickets_branch(&tcp, STR("quic"), &again);
+    tls_tickets_current(&quic, NOON, &sealed);
+    assert_true(tls_tickets_find(&again, NOON, sealed.name, &found, &old));
+    assert_false(tls_tickets_find(&tcp, NOON, sealed.name, &found, &old));
+}
+
 static const struct CMUnitTest tests[] = {
+    cmocka_unit_test(a_branch_has_other_keys),
     cmocka_unit_test(keys_derive_from_secret_and_time),
     cmocka_unit_test(old_keys_are_accepted_for_a_while),
 };
