@@ -1,6 +1,6 @@
 # docker build --tag dgate .
 # docker build --tag dgate:etcd --target with-etcd .    also contains etcd, for clusters
-ARG DEBIAN=12
+ARG DEBIAN=13
 FROM debian:$DEBIAN AS build
 WORKDIR /dgate
 RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates make

@@ -17,6 +17,7 @@ export DGATE_BIN ?= $(abspath $(BUILD))/bin
 .PHONY: interop-llama interop-collector test-kubernetes test-kubernetes-slow bench-kubernetes test-arm64 test-mixed install uninstall types deb image test-packages
 .PHONY: dist test-dist deps-acceptance deps-arm64 test-instructions deps-instructions
 .PHONY: test-slow sanitized test-sanitized test-sanitized-short test-mixed-older release-check
+.PHONY: test-http3 test-http3-slow test-http3-sanitized bench-http3
 .PHONY: deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs docs
 
 all: release ## build the release into build/bin
@@ -107,7 +108,16 @@ test-mixed-older: deps-test release ## the same for the release before it
 	@tools/released f6f50a2 >/dev/null
 	UPGRADE_FROM=f6f50a2 tools/test-e2e tests/mixed/upgrade.test.mjs tests/mixed/f6f50a2/*.test.mjs
 
-release-check: test-slow test-dist test-packages test-mixed-older test-sanitized soak soak-cluster test-kubernetes-slow interop-collector interop-llama test-arm64 ## run the slow suites that CI leaves out (hours; needs root, Go and micromamba)
+release-check: test-slow test-dist test-packages test-mixed-older test-sanitized test-http3-slow test-http3-sanitized soak soak-cluster test-kubernetes-slow interop-collector interop-llama test-arm64 ## run the slow suites that CI leaves out (hours; needs root, Go and micromamba)
+
+test-http3: deps-package ## test and lint HTTP/3 in Debian 13; FROM_DIST=1 takes the build of "make dist" (needs root and Go)
+	tools/http3 test
+
+test-http3-slow: deps-package ## the same with Chromium, 50 reloads and the upgrade from the last release
+	tools/http3 slow
+
+test-http3-sanitized: deps-package ## run the tests and fuzz targets of HTTP/3 with ASan and UBSan
+	tools/http3 sanitized
 
 test-kubernetes: deps-test release ## run the Gateway API conformance suite and the chart's tests on a real API server (needs root, Go and micromamba)
 	tests/kubernetes/run
@@ -147,6 +157,9 @@ interop-llama: deps-test release ## compare booked tokens with the counters of l
 bench: deps-bench release ## benchmark against nginx, HAProxy, Lua and njs: docs/internals/benchmarks.md
 	@tools/bench-peers
 	node bench/bench.mjs
+
+bench-http3: deps-package ## run its HTTP/3 scenarios in Debian 13 (needs root and Go)
+	tools/http3 bench
 
 test-instructions: deps-instructions release ## compare the instructions per request with bench/instructions.json; RECORD=1 updates it
 	node bench/instructions.mjs $(if $(RECORD),--record)
@@ -211,4 +224,4 @@ clean: ## remove build/
 	rm -rf $(BUILD)
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)

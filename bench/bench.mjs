@@ -19,6 +19,7 @@ import * as dev from './scenarios/dev.mjs';
 import * as discovery from './scenarios/discovery.mjs';
 import * as distant from './scenarios/distant_upload.mjs';
 import * as heap from './scenarios/heap.mjs';
+import * as http3 from './scenarios/http3.mjs';
 import * as bounds from './scenarios/time_bounds.mjs';
 import * as kong from './scenarios/kong_import.mjs';
 import * as kubernetes from './scenarios/kubernetes.mjs';
@@ -44,7 +45,7 @@ import * as telemetry from './scenarios/telemetry.mjs';
 import * as tls from './scenarios/tls.mjs';
 import * as validation from './scenarios/validation.mjs';
 
-const groups = [production, proxy, policies, oauth, files, size, scale, manyWorkers, telemetry, tcp, tls, distant, overload, changes, listeners, discovery, balancing, kubernetes, kubernetesHosts, modules, programs, llm, dev, kong, namespaces, heap, bounds, validation, matching, memory, crossings, cluster, browser];
+const groups = [production, proxy, policies, oauth, files, size, scale, manyWorkers, telemetry, tcp, tls, http3, distant, overload, changes, listeners, discovery, balancing, kubernetes, kubernetesHosts, modules, programs, llm, dev, kong, namespaces, heap, bounds, validation, matching, memory, crossings, cluster, browser];
 const known = groups.flatMap((group) => group.names);
 const selected = (process.env.SCENARIO ?? '').split(',').filter((name) => name !== '');
 const unknown = selected.filter((name) => !known.includes(name));

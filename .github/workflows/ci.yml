@@ -24,7 +24,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [lint, test, test-slow, test-sanitized-short, test-mixed, test-instructions, test-packages, test-dist, test-cluster, interop]
+        target: [lint, test, test-slow, test-sanitized-short, test-mixed, test-instructions, test-packages, test-dist, test-cluster, test-http3, interop]
     env:
       DGATE_WERROR: "ON"
       FORM: tarball image # for test-dist
@@ -39,7 +39,7 @@ jobs:
         with:
           fetch-depth: 0 # test-mixed builds the last release
           persist-credentials: false
-      - if: matrix.target == 'test-cluster' || matrix.target == 'interop'
+      - if: matrix.target == 'test-cluster' || matrix.target == 'test-http3' || matrix.target == 'interop'
         uses: actions/setup-go@v6
         with:
           go-version: stable

@@ -179,12 +179,12 @@ function withRoutes(text, count) {
 export const pidsOf = (gateway) => [gateway.supervisorPid, ...descendants(gateway.supervisorPid)];
 export const tlsPort = (gateway) => Number(/TLS on https:\/\/\S+:(\d+)/.exec(gateway.log)?.[1]);
 
-// options: workers, routes (in all), command (another dgate-server).
+// options: workers, routes (in all), command (another dgate-server), http3.
 export async function startGateway(dir, upstream, name = 'dgate', options = {}) {
     mkdirSync(dir, { recursive: true });
     const gateway = new Gateway({}, { dir, command: options.command, env: { BENCH_WORKERS: String(options.workers ?? WORKERS), BENCH_UPSTREAM: upstream.url, BENCH_CERT: certificate().certFile, BENCH_KEY: certificate().keyFile } });
     gateway.file = join(dir, 'dgate.yaml');
-    const text = readFileSync(join(CONFIGS, 'dgate.yaml'), 'utf8');
+    const text = readFileSync(join(CONFIGS, 'dgate.yaml'), 'utf8').replace(/^proxy:\n/m, options.http3 ? '$&  enable_http3: true\n' : '$&');
     if (options.routes === undefined) write('dgate.yaml', gateway.file, text);
     else writeFileSync(gateway.file, withRoutes(text, options.routes));
     await gateway.startFile();

@@ -4,8 +4,7 @@ import type { JSX } from 'preact';
 import { get } from './api.js';
 import { poll } from './lists.js';
 
-interface Port { state: 'pending' | 'listening' | 'failed'; error: string }
-interface Status extends Port { name: string; http3?: Port }
+interface Status { name: string; state: 'pending' | 'listening' | 'failed'; error: string; http3?: string; http3Error?: string }
 
 const statuses = signal(new Map<string, Status>());
 
@@ -17,8 +16,8 @@ export const pollListeners = (): (() => void) => poll(async () => {
 export function ListenerState({ name }: { name: string }): JSX.Element {
     const status = statuses.value.get(name);
     if (status === undefined) return <span class="faint">–</span>;
-    const lacksHttp3 = status.state === 'listening' && status.http3?.state === 'failed';
+    const lacksHttp3 = status.state === 'listening' && status.http3 === 'failed';
     const level = lacksHttp3 ? 'poor' : { pending: 'poor', listening: 'good', failed: 'bad' }[status.state];
-    const error = lacksHttp3 ? `no HTTP/3: ${status.http3?.error}` : status.error;
+    const error = lacksHttp3 ? `no HTTP/3: ${status.http3Error}` : status.error;
     return <span class="name" title={error}><span class={`dot ${level}`} /><span class="cut">{error || status.state}</span></span>;
 }

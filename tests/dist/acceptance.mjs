@@ -1,6 +1,7 @@
 // Acceptance suite for every release artifact. tests/dist/run starts this; the tests build on each other.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
+import dgram from 'node:dgram';
 import { once } from 'node:events';
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import https from 'node:https';
@@ -58,7 +59,7 @@ storage: { dir: data }
 sandbox: { mode: require }
 workers: 2
 acme: { directory: "https://localhost:${pebble.port}/dir" }
-proxy: { host: 127.0.0.1, port: 8080, tls: { port: 8443 } }
+proxy: { host: 127.0.0.1, port: 8080, tls: { port: 8443 }, enable_http3: ${FORM !== 'deb'} }
 admin: { port: 9080 }
 modules:
   - { name: app, payloadFile: app.ts }
@@ -189,6 +190,18 @@ test('a restart keeps the data and the certificate', async () => {
     await start();
     assert.equal(await get('/number'), '1.234,5');
     assert.equal((await callSite()).status, 200);
+});
+
+// This machine may have no HTTP/3 client. An unknown version gets Version Negotiation (RFC 9000 section 6).
+test('it speaks QUIC, and announces HTTP/3', { skip: FORM === 'deb' }, async (t) => {
+    const socket = dgram.createSocket('udp4');
+    t.after(() => socket.close());
+    const packet = Buffer.concat([Buffer.from('c01a2a3a4a08', 'hex'), Buffer.alloc(1200)]);
+    let reply;
+    socket.on('message', (bytes) => (reply = bytes));
+    await server.until('it lists its versions', () => reply ?? void socket.send(packet, 8443, '127.0.0.1'));
+    assert.equal(reply.readUInt32BE(1), 0);
+    await server.until('it sends Alt-Svc', async () => (await callSite()).headers['alt-svc'] === 'h3=":443"; ma=3600');
 });
 
 test('an upgrade under load loses no request', async () => {

@@ -27,6 +27,7 @@ test('a bad value is an error that names it', async () => {
         'service.nodePorts.http=web': /nodePorts.http/,
         'service.nodePorts.http=30080,service.nodePorts.https=30080': /nodePorts.https must differ/,
         'service.nodePorts.http=30080,service.type=ClusterIP': /needs service.type NodePort/,
+        'http3=true,proxyProtocol=true': /http3 cannot be combined with proxyProtocol/,
         'autoscaling.enabled=true,kind=DaemonSet': /needs kind Deployment/,
         'autoscaling.enabled=true,autoscaling.minReplicas=11': /minReplicas \(11\) must not exceed/,
         'autoscaling.enabled=true,autoscaling.targetCPUUtilizationPercentage=0': /autoscaling needs target/,
@@ -39,6 +40,15 @@ test('a bad value is an error that names it', async () => {
         'state.mode=external,state.external.endpoints={http://etcd:2379},state.external.username=a': /passwordSecret need each other/,
     };
     for (const [values, message] of Object.entries(rows)) await assert.rejects(render(values), ({ stderr }) => assert.match(stderr, message, values) ?? true);
+});
+
+test('http3 gives each HTTPS port a UDP port of the same number', async () => {
+    assert.doesNotMatch(await render(''), /UDP|enable_http3/);
+    const text = await render('http3=true,hostPort.enabled=true,service.nodePorts.https=30443,state.mode=managed,state.managed.networkPolicy.enabled=true');
+    assert.match(text, /"enable_http3": true/);
+    assert.match(text, /name: http3\s+protocol: UDP\s+port: 443\s+targetPort: 10443\s+nodePort: 30443/);
+    assert.match(text, /name: http3\s+protocol: UDP\s+containerPort: 10443\s+hostPort: 443/);
+    assert.match(text, /endPort: 29999\s+protocol: UDP/);
 });
 
 test('the chart works as a dependency', async () => {

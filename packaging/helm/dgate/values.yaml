@@ -19,6 +19,9 @@ trustedProxies: []
 clientIpHeader: "" # X-Forwarded-For
 proxyProtocol: false
 
+# HTTP/3: the HTTPS ports of all Services also get UDP, which the load balancer must support.
+http3: false
+
 # Each release in a cluster needs its own controller name and classes.
 controllerName: dgate.io/gateway-controller
 

@@ -349,6 +349,7 @@ static void *create_job(const struct job_env *env)
     c->option_values = json_array();
     c->options = options_of(c);
     c->options.ingress_self_signed = hold(c, new_self_signed(env->config));
+    c->options.has_http3 = env->config->proxy.enable_http3;
     c->options.shares_state = env->state.is_separate;
     c->state = kube_state_create(&c->options);
     c->slices = env->slices;

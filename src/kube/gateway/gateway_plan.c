@@ -14,6 +14,7 @@ struct plan {
     json_t *families; /* by port: that of the listeners so far */
     json_t *hosts;    /* by "PORT HOST" */
     json_t *ports;
+    json_t *https_ports;
 };
 
 const json_t *gateway_plan_of(struct kube_run *t, struct kube_key gateway)
@@ -110,6 +111,8 @@ static void take(struct plan *p, const json_t *listener)
     const int64_t port = kube_json_int(listener, "port", 0);
     size_t at = 0;
     kube_json_set(p->hosts, host_key(p->t, listener), json_true());
+    if (kube_json_is(listener, "protocol", "HTTPS"))
+        kube_json_set(p->https_ports, port_of(p->t, listener), json_true());
     if (json_object_get(p->families, port_of(p->t, listener)) != NULL)
         return;
     kube_json_set_text(p->families, port_of(p->t, listener), family_of(listener));
@@ -222,12 +225,14 @@ static void translate(struct kube_run *t, const json_t *object)
                      .owners = json_object(),
                      .families = kube_run_hold(t, json_object()),
                      .hosts = kube_run_hold(t, json_object()),
-                     .ports = json_array()};
+                     .ports = json_array(),
+                     .https_ports = json_object()};
     add_owner(&p, key, gateway);
     add_sets(&p, key, gateway);
     add_invalid(&p);
-    kube_run_set_result(t, json_pack("{s:o*, s:o, s:o}", "problem", kube_json_from_problem(problem),
-                                     "ports", p.ports, "owners", p.owners));
+    kube_run_set_result(t, json_pack("{s:o*, s:o, s:o, s:o}", "problem",
+                                     kube_json_from_problem(problem), "ports", p.ports, "https",
+                                     p.https_ports, "owners", p.owners));
 }
 
 const struct kube_kind gateway_plan_kind = {.name = "GatewayPlan", .translate = translate};

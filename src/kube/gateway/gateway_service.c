@@ -178,6 +178,13 @@ static json_t *metadata_of(struct kube_run *t, struct kube_key key, const json_t
     return metadata;
 }
 
+static void add_port(json_t *spec, const char *name, const char *protocol, int number, int target)
+{
+    kube_json_push(json_object_get(spec, "ports"),
+                   json_pack("{s:s, s:s, s:i, s:i}", "name", name, "protocol", protocol, "port",
+                             number, "targetPort", target));
+}
+
 /* spec.externalIPs is never used: it would let a tenant take traffic for any address. */
 static json_t *spec_of(struct kube_run *t, struct kube_key key, const json_t *gateway,
                        const json_t *plan)
@@ -187,12 +194,12 @@ static json_t *spec_of(struct kube_run *t, struct kube_key key, const json_t *ga
     kube_json_each (port, kube_json_at(plan, "ports")) {
         const int number = (int)json_integer_value(port);
         const int target = gateway_ports_find(t, key, number).port;
-        if (target != 0) {
-            kube_json_push(json_object_get(spec, "ports"),
-                           json_pack("{s:s, s:s, s:i, s:i}", "name",
-                                     kube_run_format(t, "port-%d", number), "protocol", "TCP",
-                                     "port", number, "targetPort", target));
-        }
+        if (target == 0)
+            continue;
+        add_port(spec, kube_run_format(t, "port-%d", number), "TCP", number, target);
+        if (options->has_http3 &&
+            json_object_get(kube_json_at(plan, "https"), kube_run_format(t, "%d", number)) != NULL)
+            add_port(spec, kube_run_format(t, "udp-%d", number), "UDP", number, target);
     }
     if (strcmp(kube_run_key(t).ns, options->own_namespace) == 0)
         kube_json_set(spec, "selector", kube_json_share(options->pod_selector));

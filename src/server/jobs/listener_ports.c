@@ -311,12 +311,13 @@ static const char *const STATES[] = {
     [PENDING] = "pending", [LISTENING] = "listening", [FAILED] = "failed"};
 
 /* A port that is not bound for TCP fails for the same reason. */
-static json_t *http3_status(const struct port *port)
+static void add_http3_status(json_t *row, const struct entry *l, const struct port *port)
 {
     const enum state state = port->state == FAILED ? FAILED : port->udp_state;
     const char *error = port->state == FAILED ? port->result.error : port->udp_result.error;
-    return json_pack("{s:s, s:o}", "state", STATES[state], "error",
-                     json_text_string(str_of(state == FAILED ? error : "")));
+    (void)json_object_set_new(row, "http3", json_string(l->has_http3 ? STATES[state] : "off"));
+    (void)json_object_set_new(
+        row, "http3Error", json_text_string(str_of(l->has_http3 && state == FAILED ? error : "")));
 }
 
 json_t *listener_ports_status(const struct listener_ports *p)
@@ -329,8 +330,8 @@ json_t *listener_ports_status(const struct listener_ports *p)
             "{s:o, s:i, s:s, s:s, s:o}", "name", json_text_string(str_of(l->name)), "port",
             (int)port->number, "protocol", model_listener_protocol_name(l->protocol), "state",
             STATES[port->state], "error", json_text_string(str_of(port->result.error)));
-        if (l->has_http3)
-            (void)json_object_set_new(row, "http3", http3_status(port));
+        if (p->config->proxy.enable_http3)
+            add_http3_status(row, l, port);
         (void)json_array_append_new(rows, row);
     }
     return rows;

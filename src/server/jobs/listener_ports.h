@@ -7,8 +7,8 @@
 
 struct listener_ports;
 
-/* Returns a new array of {"name", "port", "protocol", "state", "error"}, sorted by name. A listener
- * with HTTP/3 also has "http3": {"state", "error"}. p is NULL until the job runs. */
+/* Returns a new array of {"name", "port", "protocol", "state", "error"}, sorted by name. With
+ * proxy.enable_http3, rows also have "http3" and "http3Error". p is NULL until the job runs. */
 json_t *listener_ports_status(const struct listener_ports *p);
 
 #endif

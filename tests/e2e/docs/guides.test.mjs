@@ -25,6 +25,7 @@ const FOLDERS = ['docs/guides/traffic', 'docs/guides/security'];
 const SKIPPED = ['index.md', 'sandbox.md', 'admin-api-and-rbac.md', 'multi-tenancy.md'];
 SKIPPED.push('identity-providers.md'); // policies/provider_recipes.test.mjs runs it
 SKIPPED.push('llm-providers.md'); // policies/policy_llm_providers.test.mjs runs it
+SKIPPED.push('http3.md'); // Debian 12 has no HTTP/3; see tests/http3
 const PORTS = ['80', '443', '8080', '8443', '8888', '9001', '9080'];
 const PORT_PATTERN = new RegExp(`(?<=:|:-|port: |- "|listen\\()(${PORTS.join('|')})\\b`, 'g');
 

@@ -7,10 +7,10 @@ import { temporaryDirectory, until } from './gateway.mjs';
 export const missing = spawnSync('chromium', ['--version']).status === 0 ? false : 'chromium is not installed';
 
 // For tests that click and type.
-export async function driveChromium() {
+export async function driveChromium(more = []) {
     const { chromium } = await import('playwright-core');
     const executablePath = spawnSync('sh', ['-c', 'command -v chromium'], { encoding: 'utf8' }).stdout.trim();
-    return chromium.launch({ executablePath, args: ['--disable-dev-shm-usage', ...(process.getuid() === 0 ? ['--no-sandbox'] : [])] });
+    return chromium.launch({ executablePath, args: ['--disable-dev-shm-usage', ...(process.getuid() === 0 ? ['--no-sandbox'] : []), ...more] });
 }
 
 // Opens a page that reports its result to its own server. Returns a function that closes the browser. The browser runs

@@ -172,6 +172,28 @@ static int64_t port_of(const char *id, const char *field)
     return kube_json_int(json_object_get(c.resources, id), field, 0);
 }
 
+static void test_https_ports_get_udp_for_http3(void **state)
+{
+    (void)state;
+    c.options.has_http3 = true;
+    kube_state_destroy(c.state);
+    c.state = kube_state_create(&c.options);
+    cluster_apply(&c, "- {kind: GatewayClass, metadata: {name: dgate}, spec: {controllerName: "
+                      "dgate.io/test}}\n"
+                      "- {kind: Gateway, metadata: {name: h3}, spec: {gatewayClassName: dgate, "
+                      "listeners: [{name: a, port: 80, protocol: HTTP}, {name: b, port: 443, "
+                      "protocol: HTTPS}, {name: c, port: 444, protocol: TLS}]}}");
+    const json_t *ports =
+        kube_json_at(json_object_get(c.objects, "Service shop/h3-dgate"), "spec.ports");
+    const json_t *udp = json_array_get(ports, 2);
+    assert_int_equal(json_array_size(ports), 4);
+    assert_string_equal(kube_json_text(udp, "name"), "udp-443");
+    assert_string_equal(kube_json_text(udp, "protocol"), "UDP");
+    assert_int_equal(kube_json_int(udp, "port", 0), 443);
+    assert_int_equal(kube_json_int(udp, "targetPort", 0),
+                     kube_json_int(json_array_get(ports, 1), "targetPort", -1));
+}
+
 static void test_a_gateway_cannot_take_a_port(void **state)
 {
     (void)state;
@@ -236,6 +258,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_adopted_resources_are_replaced_or_deleted, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_a_gateway_cannot_take_a_port, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_https_ports_get_udp_for_http3, setup, teardown),
         cmocka_unit_test_setup_teardown(test_options, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

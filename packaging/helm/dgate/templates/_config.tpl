@@ -32,6 +32,9 @@ proxy:
   {{- if .Values.proxyProtocol }}
   proxy_protocol: "on"
   {{- end }}
+  {{- if .Values.http3 }}
+  enable_http3: true
+  {{- end }}
 admin:
   host: 127.0.0.1
   port: 9080

@@ -70,6 +70,14 @@ spec:
           hostPort: {{ get $.Values.hostPort.ports $name }}
           {{- end }}
         {{- end }}
+        {{- if and .Values.http3 .Values.ingress.enabled }}
+        - name: http3
+          protocol: UDP
+          containerPort: {{ $config.kubernetes.ingress_https_port }}
+          {{- if and .Values.hostPort.enabled (not $isVoter) }}
+          hostPort: {{ .Values.hostPort.ports.https }}
+          {{- end }}
+        {{- end }}
         - name: metrics
           containerPort: {{ $config.admin.health_port }}
       {{- if $isVoter }}

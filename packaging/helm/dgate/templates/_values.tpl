@@ -36,6 +36,9 @@ state: { mode: none, external: {}, managed: { image: {}, persistence: { size: 8G
 {{- if and .hostPort.enabled (eq (int .hostPort.ports.http) (int .hostPort.ports.https)) -}}
 {{- fail "hostPort.ports.http and hostPort.ports.https must differ" -}}
 {{- end -}}
+{{- if and .http3 .proxyProtocol -}}
+{{- fail "http3 cannot be combined with proxyProtocol, because UDP carries no PROXY header" -}}
+{{- end -}}
 {{- $surge := dig "rollingUpdate" "maxSurge" 0 (.updateStrategy | default dict) | toString -}}
 {{- if and .hostPort.enabled (eq .kind "DaemonSet") (not (has $surge (list "0" "0%"))) -}}
 {{- fail "updateStrategy.rollingUpdate.maxSurge must be 0 for a DaemonSet with hostPort: the new pod would wait forever for the old pod's ports" -}}

@@ -22,4 +22,11 @@ spec:
         - port: metrics
         - port: {{ first $range }}
           endPort: {{ last $range }}
+        {{- if .Values.http3 }}
+        - port: {{ $config.kubernetes.ingress_https_port }}
+          protocol: UDP
+        - port: {{ first $range }}
+          endPort: {{ last $range }}
+          protocol: UDP
+        {{- end }}
 {{- end }}

@@ -36,3 +36,13 @@ spec:
       nodePort: {{ . }}
       {{- end }}
     {{- end }}
+    {{- if and .Values.http3 .Values.ingress.enabled }}
+    - name: http3
+      protocol: UDP
+      port: 443
+      {{- /* A number, because a client-side upgrade may drop the container's UDP port and its name. */}}
+      targetPort: {{ (include "dgate.config" . | fromJson).kubernetes.ingress_https_port }}
+      {{- with $service.nodePorts.https }}
+      nodePort: {{ . }}
+      {{- end }}
+    {{- end }}

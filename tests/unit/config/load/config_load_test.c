@@ -1,4 +1,5 @@
 #include "base/container.h"
+#include "base/version.h"
 #include "codec/json/json.h"
 #include "config/config.h"
 #include "testing.h"
@@ -296,6 +297,16 @@ static void test_legacy_key_defaults(void **state)
                              "cluster: {enabled: false}\n"));
 }
 
+static void test_http3_depends_on_the_build(void **state)
+{
+    static const char text[] = "proxy: {enable_http3: true}\n";
+    (void)state;
+    if (version_has_http3())
+        config_destroy(load_good(text));
+    else
+        expect_problem(text, "proxy.enable_http3: this build has no HTTP/3");
+}
+
 static void test_watch_only_sets_read_only(void **state)
 {
     (void)state;
@@ -410,6 +421,8 @@ static void test_invalid_values(void **state)
          "proxy.tls.cert_file: cannot read /none/a.pem"},
         {"proxy: {enable_h2c: true, enable_http2: false}",
          "proxy.enable_h2c: is true but proxy.enable_http2 is false"},
+        {"proxy: {enable_http3: true, proxy_protocol: \"on\"}",
+         "proxy.enable_http3: cannot be combined with proxy.proxy_protocol"},
         {"proxy: {enable_http2: h3}", "proxy.enable_http2: expected true or false"},
         {"proxy: {x_forwarded_for_depth: -1}", "proxy.x_forwarded_for_depth: must be 0 to 100"},
         {"proxy: {proxy_protocol: v2}", "proxy.proxy_protocol: must be one of off, on"},
@@ -902,6 +915,7 @@ int main(void)
         cmocka_unit_test(test_plain_password_warning),
         cmocka_unit_test(test_derived_log_levels),
         cmocka_unit_test(test_legacy_key_defaults),
+        cmocka_unit_test(test_http3_depends_on_the_build),
         cmocka_unit_test(test_watch_only_sets_read_only),
         cmocka_unit_test(test_keys_of_dgate_1),
         cmocka_unit_test(test_invalid_values),

@@ -17,6 +17,8 @@ static void test_round_trip(void **state)
     sockets_init(&h.sockets);
     h.sockets.fds[LAUNCH_FD_SETTINGS] = 40;
     h.sockets.fds[SOCKETS_MAX - 1] = 41;
+    vec_push(&h.sockets.udp, -1);
+    vec_push(&h.sockets.udp, 42);
     const struct handover_process processes[] = {
         {.identity = {LAUNCH_CONTROL, 0, 0}, .pid = 100},
         {.identity = {LAUNCH_WORKER, 3, 7}, .pid = 101, .drains = true},
@@ -34,6 +36,10 @@ static void test_round_trip(void **state)
     assert_int_equal(got.storage.lock_fd, 17);
     assert_true(got.storage.temporary);
     assert_memory_equal(got.sockets.fds, h.sockets.fds, sizeof(h.sockets.fds));
+    assert_int_equal(got.sockets.udp.n, 2);
+    assert_memory_equal(got.sockets.udp.v, h.sockets.udp.v, 2 * sizeof(int));
+    vec_finish(&got.sockets.udp);
+    vec_finish(&h.sockets.udp);
     assert_int_equal(got.n, 2);
     assert_int_equal(got.v[0].pid, 100);
     assert_int_equal(got.v[0].identity.role, LAUNCH_CONTROL);
