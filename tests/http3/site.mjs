@@ -55,10 +55,10 @@ class Site {
         return this.loads.at(-1);
     }
 
-    // A request that met a GOAWAY before it was sent may fail: the client knows that it can send it again.
+    // A request that meets a GOAWAY before it is sent may fail, or quic-go closes the connection under it.
     async assertNoLoss(load) {
         const totals = await load.stop();
-        assert.deepEqual(totals.failures.filter(({ id, error }) => this.accepted.has(id) || !/graceful shutdown|H3_REQUEST_REJECTED/.test(error)), []);
+        assert.deepEqual(totals.failures.filter(({ id, error }) => this.accepted.has(id) || !/graceful shutdown|H3_REQUEST_REJECTED|H3_NO_ERROR \(local\)/.test(error)), []);
         return totals;
     }
 
@@ -99,23 +99,23 @@ export function withSite(config, fn, options) {
     }, options));
 }
 
-// Relays one client to a port. It drops each dropEvery-th packet in either direction. rebind() changes its source port,
-// and what arrives at the old one is lost.
+// Relays one client to a port. It drops each dropEvery-th packet in either direction. After rebind(), the client's next
+// packet leaves from another port, as with a NAT, and what arrives at the old one is lost.
 export async function startRelay(port, dropEvery = Infinity) {
     const front = await bindUdp();
     const lossy = (send, count = 0) => (packet) => ++count % dropEvery === 0 || send(packet);
     let client;
     let back;
+    let next;
     const toClient = lossy((packet) => front.send(packet, client.port, client.address));
     const toServer = lossy((packet) => back.send(packet, port, '127.0.0.1'));
     const rebind = async () => {
-        const next = (await bindUdp()).on('message', toClient);
-        back?.close();
-        back = next;
+        next = (await bindUdp()).on('message', toClient);
     };
     await rebind();
     front.on('message', (packet, from) => {
-        client = from;
+        if (back !== next) back?.close();
+        [client, back] = [from, next];
         toServer(packet);
     });
     return { port: front.address().port, rebind };
