@@ -80,6 +80,7 @@ static nghttp3_ssize on_read(nghttp3_conn *http, int64_t id, nghttp3_vec *parts,
     s->is_deferred = n == 0 && !s->out_ended;
     if (s->is_deferred)
         return NGHTTP3_ERR_WOULDBLOCK;
+    s->has_bare_fin = n == 0;
     if (s->out_ended)
         *flags |= NGHTTP3_DATA_FLAG_EOF | (s->has_trailers ? NGHTTP3_DATA_FLAG_NO_END_STREAM : 0);
     if (s->out_ended || s->want_writable)

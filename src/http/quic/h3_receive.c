@@ -166,13 +166,19 @@ static int on_stream_data(ngtcp2_conn *q, uint32_t flags, int64_t id, uint64_t o
     return ngtcp2_conn_extend_max_stream_offset(q, id, (uint64_t)framing);
 }
 
+/* nghttp3 1.8 drops a FIN without data that still waits for the pacer or the congestion window, once
+ * all bytes before it are acknowledged (nghttp3#339). So it never hears of the last byte. */
 static int on_stream_acked(ngtcp2_conn *q, int64_t id, uint64_t offset, uint64_t len, void *user,
                            void *stream)
 {
     (void)q;
     (void)offset;
-    (void)stream;
+    struct h3_stream *s = stream;
     struct h3_session *h = session_of(user);
+    if (s != NULL && s->has_bare_fin && len > 0) {
+        s->has_bare_fin = false;
+        len--;
+    }
     return checked(h, nghttp3_conn_add_ack_offset(h->http, id, len));
 }
 

@@ -47,6 +47,7 @@ struct h3_stream {
     bool has_trailers; /* of the response */
     bool out_ending;   /* the response body is complete */
     bool out_ended;    /* nghttp3 has taken all of it */
+    bool has_bare_fin; /* its FIN comes without data, and no ACK has arrived since */
     bool is_deferred;  /* nghttp3 asks for body bytes only after it is resumed */
     bool is_blocked;   /* by its send window */
     bool want_writable;
