@@ -31,7 +31,7 @@ test('a request outlasts three replacements of its worker', () => withSite({}, a
 
 test('after a crash, a stateless reset ends the connection at once, also with the keys of before an upgrade', () => withSite({ workers: 1 }, async (site) => {
     for (const upgrades of [false, true]) {
-        const load = site.load();
+        const load = site.load({ keepalive: '200ms' }); // a client that only waits would get no reset
         await load.more(5);
         const [{ pid }] = site.gateway.children('worker');
         if (upgrades) {

@@ -35,6 +35,7 @@ var (
 	duration    = flag.Duration("t", 0, "time to run")
 	pause       = flag.Duration("pause", 0, "between requests")
 	timeout     = flag.Duration("timeout", 30*time.Second, "of a request")
+	keepAlive   = flag.Duration("keepalive", 0, "between PINGs")
 	post        = flag.Int("post", 0, "size of a POST body, which cannot be replayed and must be echoed")
 	fresh       = flag.Bool("fresh", false, "a new connection for each request")
 	idle        = flag.Bool("idle", false, "one request on each connection, which then stays open until the input ends")
@@ -77,8 +78,8 @@ func exchange(transport *http3.Transport, id string) error {
 		return err
 	}
 	defer response.Body.Close()
-	if _, err := io.Copy(sink, response.Body); err != nil {
-		return err
+	if n, err := io.Copy(sink, response.Body); err != nil {
+		return fmt.Errorf("after %d bytes of the body: %w", n, err)
 	}
 	if response.StatusCode != 200 || !bytes.Equal(received.Bytes(), sent) {
 		return fmt.Errorf("status %d, or another body", response.StatusCode)
@@ -120,7 +121,7 @@ func newTransport(config *tls.Config) *http3.Transport {
 	return &http3.Transport{
 		TLSClientConfig:    config,
 		DisableCompression: true,
-		QUICConfig:         &quic.Config{HandshakeIdleTimeout: *timeout, MaxIdleTimeout: 2 * time.Minute},
+		QUICConfig:         &quic.Config{HandshakeIdleTimeout: *timeout, MaxIdleTimeout: 2 * time.Minute, KeepAlivePeriod: *keepAlive},
 		Dial: func(ctx context.Context, _ string, tlsConfig *tls.Config, quicConfig *quic.Config) (*quic.Conn, error) {
 			dials.Add(1)
 			return quic.DialAddr(ctx, *address, tlsConfig, quicConfig)
