@@ -19,7 +19,10 @@ let serial = 0;
 function send(message) {
     if (bridge === undefined) {
         bridge = spawn('/usr/bin/python3', [fileURLToPath(new URL('client.py', import.meta.url))], { stdio: ['pipe', 'pipe', 'inherit'] });
-        bridge.on('exit', (code) => { throw new Error(`client.py exited with status ${code}`); });
+        bridge.on('exit', (code) => {
+            console.error(`client.py exited with status ${code}`);
+            process.exit(1);
+        });
         createInterface(bridge.stdout).on('line', (line) => {
             const event = JSON.parse(line);
             receivers.get(event.connection)?.(event);

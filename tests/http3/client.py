@@ -162,9 +162,12 @@ class Connection(asyncio.DatagramProtocol):
         if old is not None:
             old.close()
 
+    def can_send(self, stream):
+        """STOP_SENDING resets a stream."""
+        return self.quic._get_or_create_stream_for_send(stream).sender._reset_error_code is None
+
     def send(self, stream, data, end):
-        sender = self.quic._get_or_create_stream_for_send(stream).sender
-        if sender._reset_error_code is None:  # STOP_SENDING resets it
+        if self.can_send(stream):
             self.quic.send_stream_data(stream, data, end)
 
     def headers(self, stream, headers, end=False):
@@ -182,7 +185,8 @@ class Connection(asyncio.DatagramProtocol):
         self.quic._streams[stream].sender._pending.subtract(0, 1)
 
     def reset(self, stream, code):
-        self.quic.reset_stream(stream, code)
+        if self.can_send(stream):
+            self.quic.reset_stream(stream, code)
 
     def stop(self, stream, code):
         self.quic.stop_stream(stream, code)

@@ -81,7 +81,7 @@ test('invalid input', (t) => withOrigin({}, async (site) => {
             await peer.send([randomBytes(i * 2), Buffer.concat([initial.subarray(0, i % 40), randomBytes(1200)]), damaged][i % 3]);
             if (i % 50 === 0) await bystander.fetch('/');
         }
-        await until('only the bystander is left', async () => await site.metric('dgate_connections_active') <= 1);
+        await until('only the bystander is left', async () => await site.gauge('dgate_connections_active') <= 1);
     });
 
     await t.test('an unknown version gets Version Negotiation, but only for a full datagram', async () => {

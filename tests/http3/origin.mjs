@@ -33,6 +33,7 @@ export function withOrigin(config, fn) {
         // Resolves with the upstream's response to the next request for /held.
         site.nextHeld = () => until('the upstream has the request', () => site.held.shift());
         site.metric = async (name, labels) => (await metrics(site.gateway)).value(name, labels);
+        site.gauge = async (name) => (await metrics(site.gateway)).sum(name);
         site.counts = (name, labels, n = 1) => until(`${name}{${labels}} is at least ${n}`, async () => await site.metric(name, labels) >= n);
         try {
             await fn(site);

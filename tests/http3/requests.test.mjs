@@ -18,7 +18,7 @@ test('messages', (t) => withOrigin({ proxy: { access_log: 'json' }, limits: { ht
         await site.gateway.logged('"protocol":"HTTP/3.0"');
         await site.counts('dgate_client_requests_total', 'protocol="http3"');
         assert.equal(await site.metric('dgate_client_requests_total', 'protocol="http1"'), 0);
-        await site.gateway.module('proto', 'export async function requestHandler(ctx) { ctx.response().send(`${ctx.request().proto} ${await ctx.request().readBody()}`); }');
+        await site.gateway.module('proto', 'export async function requestHandler(ctx) { ctx.response().send(`${ctx.request().proto} ${new TextDecoder().decode(await ctx.request().readBody())}`); }');
         await site.gateway.put('route', { name: 'proto', paths: ['/proto'], methods: ['POST'], modules: ['proto'] });
         assert.equal((await session.fetch('/proto', { method: 'POST', body: 'hello' })).text, 'HTTP/3.0 hello');
     });
@@ -158,7 +158,7 @@ test('messages', (t) => withOrigin({ proxy: { access_log: 'json' }, limits: { ht
 
     await t.test('no request or connection is left', async () => {
         session.destroy();
-        await until('the gauges fall', async () => await site.metric('dgate_requests_active') === 0 && await site.metric('dgate_connections_active') <= 1);
+        await until('the gauges fall', async () => await site.gauge('dgate_requests_active') === 0 && await site.gauge('dgate_connections_active') <= 1);
     });
 }));
 
