@@ -718,12 +718,15 @@ const struct keys_key keys_all[] = {
     TIME(upstream_long_request_ms, 500, 0, HOUR,
          "time after which a request, such as a long poll, leaves a full pool and counts toward "
          "upstream_streams; 0: never"),
-    NUMBER(http2_streams, 128, 1, 4096, "maximum concurrent requests per HTTP/2 client connection"),
+    NUMBER(http2_streams, 128, 1, 4096,
+           "maximum concurrent requests per HTTP/2 or HTTP/3 client connection"),
     SIZE(http2_window_max, BYTES, 16 * MIB, 512 * KIB, 256 * MIB,
-         "maximum flow control window of an HTTP/2 upload"),
+         "maximum flow control window of an HTTP/2 or HTTP/3 upload, and unacknowledged bytes of "
+         "an HTTP/3 connection"),
     SIZED(http2_window_memory, BYTES, true, 128 * MIB, 0, INT64_C(1) << 36,
-          "memory per worker for HTTP/2 upload windows above 512 KiB; auto: from the memory "
-          "limit, at most 128 MiB"),
+          "memory per worker for upload windows above 512 KiB and for unacknowledged HTTP/3 "
+          "responses; QUIC's own state may take as much again; auto: from the memory limit, at "
+          "most 128 MiB"),
     NUMBER(client_connections, 16384, 1, MIB, "maximum client connections per worker"),
     SIZE(exchange_buffer, BYTES, 64 * KIB, 4 * KIB, 16 * MIB,
          "body buffer per request and direction"),

@@ -13,6 +13,7 @@ from aioquic.buffer import Buffer, BufferReadError, encode_uint_var
 from aioquic.quic import events
 from aioquic.quic.configuration import QuicConfiguration
 from aioquic.quic.connection import QuicConnection
+from aioquic.quic.stream import QuicStreamSender
 from aioquic.tls import CipherSuite
 
 DATA, HEADERS, SETTINGS, GOAWAY = 0, 1, 4, 7
@@ -41,6 +42,15 @@ def literals(headers):
     """A QPACK field section without tables or Huffman coding."""
     pairs = [(name.encode("latin1"), value.encode("latin1")) for name, value in headers]
     return b"\0\0" + b"".join(integer(0x20, 3, len(n)) + n + integer(0, 7, len(v)) + v for n, v in pairs)
+
+
+def reset_once(sender, error_code, reset=QuicStreamSender.reset):
+    """aioquic 1.2 fails an assertion when STOP_SENDING arrives for a stream that it has reset."""
+    if sender._reset_error_code is None:
+        reset(sender, error_code)
+
+
+QuicStreamSender.reset = reset_once
 
 
 class Quic(QuicConnection):
@@ -162,12 +172,9 @@ class Connection(asyncio.DatagramProtocol):
         if old is not None:
             old.close()
 
-    def can_send(self, stream):
-        """STOP_SENDING resets a stream."""
-        return self.quic._get_or_create_stream_for_send(stream).sender._reset_error_code is None
-
     def send(self, stream, data, end):
-        if self.can_send(stream):
+        sender = self.quic._get_or_create_stream_for_send(stream).sender
+        if sender._reset_error_code is None and sender._buffer_fin is None:
             self.quic.send_stream_data(stream, data, end)
 
     def headers(self, stream, headers, end=False):
@@ -185,8 +192,7 @@ class Connection(asyncio.DatagramProtocol):
         self.quic._streams[stream].sender._pending.subtract(0, 1)
 
     def reset(self, stream, code):
-        if self.can_send(stream):
-            self.quic.reset_stream(stream, code)
+        self.quic.reset_stream(stream, code)
 
     def stop(self, stream, code):
         self.quic.stop_stream(stream, code)

@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { until } from '../e2e/lib/gateway.mjs';
+import { seeded } from '../e2e/lib/seeded.mjs';
 import { stays } from '../e2e/lib/upstream.mjs';
 import { CODE, initialDatagram, responseOf } from './client.mjs';
 import { withOrigin } from './origin.mjs';
@@ -71,6 +72,27 @@ test('invalid input', (t) => withOrigin({}, async (site) => {
         }
         assert.equal(await session.ended, CODE.EXCESSIVE_LOAD);
         await site.counts('dgate_http3_misused_total');
+    });
+
+    await t.test('frames and resets in any order leave no request behind', async () => {
+        const { below, pick } = seeded(Number(process.env.SEED ?? 1));
+        const paths = ['/', '/echo', '/bytes/200000', '/held', `/${'x'.repeat(20000)}`];
+        const head = () => [[':method', pick(['GET', 'POST', 'HEAD'])], ...GET.slice(1, 3), [':path', pick(paths)], ...pick([[], [], [['expect', '100-continue']]])];
+        const bytes = (size) => Buffer.alloc(size, below(256)).toString('base64');
+        const steps = [
+            (s) => s.command('data', { data: bytes(pick([1, 1000, 70000])) }), (s) => s.command('data', { data: '', end: true }),
+            (s) => s.command('reset', { code: below(300) }), (s) => s.command('stop', { code: below(300) }), (s) => s.command('pause', { paused: true }),
+            (s) => s.sendTrailers({ t: 'x'.repeat(pick([1, 40000])) }), (s) => below(10) === 0 && s.command('raw', { data: bytes(1 + below(5)) }),
+            () => site.held.pop()?.[pick(['end', 'destroy'])](), () => bystander.fetch('/'),
+        ];
+        for (let round = 0; round < Number(process.env.ROUNDS ?? 10); round++) {
+            const session = site.connect();
+            await session.fetch('/');
+            const streams = Array.from({ length: 10 }, () => session.request(head()).on('error', ignore));
+            for (let i = 0; i < 40; i++) await pick(steps)(pick(streams));
+            session.destroy();
+        }
+        await until('no request is active', async () => await site.gauge('dgate_requests_active') === 0);
     });
 
     await t.test('random and damaged packets open no connection', async () => {

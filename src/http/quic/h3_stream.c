@@ -264,12 +264,14 @@ void h3_stream_begin_trailers(struct h3_stream *s)
 void h3_stream_receive_end(struct h3_stream *s)
 {
     const struct http1_error *error = s->trailers.error;
+    if (!s->is_live) /* body bytes may have been dropped */
+        return;
     s->in_ended = true;
     if (!s->head_read) {
         h3_stream_reject(s, NGHTTP3_H3_REQUEST_INCOMPLETE);
     } else if (s->request_left > 0) {
         h3_stream_reject(s, NGHTTP3_H3_MESSAGE_ERROR);
-    } else if (error != NULL && s->is_live) {
+    } else if (error != NULL) {
         count_error(s);
         h3_stream_set_fault(
             s, (struct h3_stream_fault){EXCHANGE_PROTOCOL, error->text, error->status});
@@ -438,6 +440,8 @@ void h3_stream_run(struct h3_stream *s)
             destroy(s);
     } else if (s->reset_error != 0) {
         send_reset(s);
+        if (!s->has_exchange) /* the client may never close the stream */
+            release_window(s);
     } else if (s->has_exchange) {
         (void)body_rate_watch(&s->body_rate, awaits_client(s) && s->x.body_timeout_ms == 0,
                               now_ms(s));

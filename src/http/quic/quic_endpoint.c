@@ -7,7 +7,7 @@
 #include "http/quic/quic_conn.h"
 #include "io/poller.h"
 
-enum { BATCHES_PER_TURN = 4, LONG_HEADER = 0x80 };
+enum { BATCHES_PER_TURN = 4, HANDSHAKES_PER_TRAIN = 8, LONG_HEADER = 0x80 };
 
 /* Sending */
 
@@ -70,9 +70,12 @@ static void receive_datagram(struct quic_endpoint *e, const struct quic_datagram
     }
 }
 
+/* A train has one sender. The limit on its handshakes keeps the turn short. */
 static void receive_train(struct quic_endpoint *e, struct quic_train *t)
 {
-    for (size_t at = 0; at < t->len && e->poller != NULL; at += t->each) {
+    const uint32_t most = e->shared->handshakes + HANDSHAKES_PER_TRAIN;
+    for (size_t at = 0; at < t->len && e->poller != NULL && e->shared->handshakes < most;
+         at += t->each) {
         const size_t len = t->len - at < t->each ? t->len - at : t->each;
         receive_datagram(e, &(struct quic_datagram){&t->path, t->bytes + at, len});
     }

@@ -11,6 +11,7 @@ enum {
     BURST_BYTES = 10 * QUIC_PACKET_MAX, /* sent without pacing (RFC 9002 section 7.7) */
 };
 
+static_assert(TRAIN_PACKETS_MAX * QUIC_PACKET_MAX <= QUIC_SOCKET_TRAIN_MAX, "shared->out");
 static_assert(sizeof(nghttp3_vec) == sizeof(ngtcp2_vec), "both are like struct iovec");
 
 /* Returns a path that ngtcp2 fills in. */
@@ -78,8 +79,7 @@ static void append(struct quic_conn *c, struct quic_train *t, const struct quic_
         t->path = *path;
     }
     t->len += len;
-    if (len < t->each || t->len == TRAIN_PACKETS_MAX * t->each ||
-        len > ngtcp2_conn_get_path_max_tx_udp_payload_size(c->quic))
+    if (len < t->each || len > ngtcp2_conn_get_path_max_tx_udp_payload_size(c->quic))
         flush(c, t);
 }
 
@@ -94,20 +94,20 @@ static void pace(struct quic_conn *c, size_t sent, uint64_t now_ns)
     ngtcp2_conn_update_pkt_tx_time(c->quic, now_ns);
 }
 
+/* One turn sends at most one full train. Its remainder then travels with the next bytes. */
 int quic_send_packets(struct quic_conn *c, uint64_t now_ns)
 {
-    const size_t quantum = ngtcp2_conn_get_send_quantum(c->quic);
     struct quic_train train = {.bytes = c->shared->out};
     ngtcp2_ssize len = 0;
     size_t sent = 0;
-    do {
+    for (size_t i = 0; i < TRAIN_PACKETS_MAX && !quic_endpoint_is_full(c->endpoint); i++) {
         struct quic_path path;
         len = write_packet(c, &path, train.bytes + train.len, now_ns);
         if (len <= 0)
             break;
         append(c, &train, &path, (size_t)len);
         sent += (size_t)len;
-    } while (sent < quantum && !quic_endpoint_is_full(c->endpoint));
+    }
     flush(c, &train);
     c->has_output = len > 0;
     if (len < 0)
