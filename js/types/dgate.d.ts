@@ -89,7 +89,7 @@ interface DGateRequest {
     readonly target: string;
     /** The host and port that the client requested. */
     readonly host: string;
-    /** "HTTP/1.1". */
+    /** "HTTP/1.0", "HTTP/1.1", "HTTP/2.0" or "HTTP/3.0". */
     readonly proto: string;
     /** The client's IP address, without the port. */
     readonly remoteAddress: string;
