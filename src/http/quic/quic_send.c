@@ -57,6 +57,12 @@ static ngtcp2_ssize write_packet(struct quic_conn *c, struct quic_path *ret, uin
     }
 }
 
+static bool is_same_path(const struct quic_path *a, const struct quic_path *b)
+{
+    const socklen_t size = quic_socket_address_size(&a->remote);
+    return memcmp(&a->remote, &b->remote, size) == 0 && memcmp(&a->local, &b->local, size) == 0;
+}
+
 static void flush(struct quic_conn *c, struct quic_train *t)
 {
     if (t->len > 0)
@@ -69,7 +75,7 @@ static void flush(struct quic_conn *c, struct quic_train *t)
 static void append(struct quic_conn *c, struct quic_train *t, const struct quic_path *path,
                    size_t len)
 {
-    if (t->len > 0 && (len > t->each || memcmp(&t->path, path, sizeof(*path)) != 0)) {
+    if (t->len > 0 && (len > t->each || !is_same_path(&t->path, path))) {
         const uint8_t *packet = t->bytes + t->len;
         flush(c, t);
         memmove(t->bytes, packet, len);
