@@ -36,7 +36,8 @@ test('after a crash, a stateless reset ends the connection at once, also with th
         const [{ pid }] = site.gateway.children('worker');
         if (upgrades) {
             process.kill(pid, 'SIGSTOP'); // so it sends no GOAWAY, and its successor has another slot
-            await site.upgrade();
+            await site.signal('SIGUSR2', 'takes over from');
+            await until('the successor has started', () => site.gateway.children('worker').length === 2, 60000);
         }
         process.kill(pid, 'SIGKILL');
         await load.more(5);
