@@ -49,6 +49,8 @@ export interface TlsSettings {
 
 export const codedError = (code: string, message: string, type: ErrorConstructor = Error): Error => Object.assign(new type(message), { code });
 
+let joined: Uint8Array | undefined; // reused by flush()
+
 export class Connection {
     readonly context: RequestState;
     readonly #handle: number;
@@ -58,6 +60,8 @@ export class Connection {
     #isClosed = false;
     #isReading = false;
     #isFull = false;
+    readonly #staged: Uint8Array[] = [];
+    #stagedSize = 0;
     #onDrained: (() => void) | undefined;
 
     constructor(
@@ -79,6 +83,31 @@ export class Connection {
 
     // Writes at most WRITE_MAX bytes, if hasRoom.
     writeNow(data: string | Uint8Array): void {
+        this.flush();
+        this.#send(data);
+    }
+
+    // Like writeNow(), but keeps the chunk until flush(). One call of the host costs more than joining a few chunks.
+    stage(chunk: Uint8Array): void {
+        if (this.#stagedSize + chunk.length > WRITE_MAX) this.flush();
+        this.#staged.push(chunk);
+        this.#stagedSize += chunk.length;
+    }
+
+    flush(): void {
+        if (this.#staged.length === 0) return;
+        const all = (joined ??= new Uint8Array(WRITE_MAX));
+        let size = 0;
+        for (const chunk of this.#staged) {
+            all.set(chunk, size);
+            size += chunk.length;
+        }
+        this.#staged.length = this.#stagedSize = 0;
+        this.#send(all.subarray(0, size));
+    }
+
+    #send(data: string | Uint8Array): void {
+        if (this.#isClosed) return;
         const result = host.socketWrite(this.#handle, this.#id, data);
         this.#isFull = result !== true;
         if (result === undefined) this.#lose();
@@ -97,6 +126,7 @@ export class Connection {
 
     // Closes the write side, and calls done when all data is sent.
     end(done: () => void): void {
+        this.flush();
         this.#onDrained = done;
         this.#command(SocketCommand.End);
     }
@@ -111,6 +141,7 @@ export class Connection {
     }
 
     startTls({ json, protocols }: TlsSettings): void {
+        this.flush();
         if (this.#isClosed || !host.socketStartTls(this.#handle, this.#id, json, protocols)) this.#lose();
     }
 

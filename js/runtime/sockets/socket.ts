@@ -13,10 +13,9 @@ import { codedError, Connection, WRITE_MAX, type Facts, type Listener } from "./
 export type Done = (error?: unknown) => void;
 
 // The part of Duplex that this file uses.
-declare class DuplexClass {
-    constructor(options: object);
+interface DuplexStream {
     _readableState: { flowing: boolean | null; length: number; decoder: unknown };
-    _writableState: { length: number; ending: boolean };
+    _writableState: { length: number; ending: boolean; corked: number };
     readonly destroyed: boolean;
     readonly readable: boolean;
     readonly writable: boolean;
@@ -28,11 +27,12 @@ declare class DuplexClass {
     push(chunk: unknown): boolean;
     read(size: number): unknown;
     resume(): this;
+    uncork(): void;
     write(chunk: unknown, encoding?: unknown, done?: unknown): boolean;
     end(chunk?: unknown, encoding?: unknown, done?: unknown): this;
     destroy(error?: unknown): this;
 }
-const { Duplex } = streamModule as unknown as { Duplex: typeof DuplexClass };
+const { Duplex } = streamModule as unknown as { Duplex: new (options: object) => DuplexStream };
 
 export interface SocketOptions {
     port?: unknown;
@@ -200,7 +200,6 @@ export class Socket extends Duplex {
         return (error: unknown) => callIn(this[CONNECTION]?.context ?? currentContext(), () => (done as Done)(error));
     }
 
-    // The host joins the writes of one turn of the loop, so these need not wait for uncork().
     override write(chunk: unknown, encoding?: unknown, done?: unknown): boolean {
         const connection = this[CONNECTION];
         const state = this._writableState;
@@ -209,11 +208,17 @@ export class Socket extends Duplex {
             if (isText || (chunk instanceof Uint8Array && chunk.length <= WRITE_MAX)) {
                 this.bytesWritten += chunk.length;
                 this.#touch();
-                connection.writeNow(chunk);
+                if (state.corked > 0 && typeof chunk !== "string") connection.stage(chunk);
+                else connection.writeNow(chunk);
                 return true;
             }
         }
         return super.write(chunk, this.#inBackground(encoding), this.#inBackground(done));
+    }
+
+    override uncork(): void {
+        if (this._writableState.corked <= 1) this[CONNECTION]?.flush();
+        super.uncork();
     }
 
     override end(chunk?: unknown, encoding?: unknown, done?: unknown): this {

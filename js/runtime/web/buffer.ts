@@ -65,13 +65,32 @@ function bound(value: unknown, size: number, otherwise: number): number {
     return Math.min(Math.max(Math.trunc(Number(value)) || 0, 0), size);
 }
 
+// Database clients convert many short ASCII texts, for which a loop is faster than a call of the host or the package.
+const SHORT = 16;
+const NOT_ASCII = /[^\0-\x7f]/;
+const isUtf8 = (encoding: unknown): boolean => encoding === undefined || encoding === "utf8" || encoding === "utf-8";
+
+function shortAscii(bytes: Uint8Array, begin: number, end: number): string | undefined {
+    if (end - begin > SHORT) return undefined;
+    let text = "";
+    for (let i = begin; i < end; i++) {
+        const byte = bytes[i] as number;
+        if (byte > 0x7f) return undefined;
+        text += String.fromCharCode(byte);
+    }
+    return text;
+}
+
 Buffer.prototype.toString = function (this: unknown, ...args: unknown[]): unknown {
     const form = known(args[0]);
     if (form === undefined) return toString.apply(this, args);
     const bytes = this as Uint8Array;
     const size = bytes.length;
     const begin = bound(args[1], size, 0);
-    const part = args.length < 2 ? bytes : bytes.subarray(begin, Math.max(begin, bound(args[2], size, size)));
+    const end = Math.max(begin, bound(args[2], size, size));
+    const short = form === "utf8" ? shortAscii(bytes, begin, end) : undefined;
+    if (short !== undefined) return short;
+    const part = args.length < 2 ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset + begin, end - begin);
     return form === "utf8" ? host.decode(part, false) : host.encodeBytes(part, form);
 };
 
@@ -85,6 +104,23 @@ function translated(target: object, name: string): void {
 }
 for (const name of ["byteLength", "alloc"]) translated(Buffer, name);
 for (const name of ["write", "fill", "indexOf", "lastIndexOf", "includes"]) translated(Buffer.prototype, name);
+
+const { byteLength } = Buffer;
+Buffer.byteLength = (...args: unknown[]): unknown => {
+    const [text, encoding] = args;
+    return typeof text === "string" && isUtf8(encoding) && !NOT_ASCII.test(text) ? text.length : byteLength.apply(Buffer, args);
+};
+
+const methods = Buffer.prototype as unknown as { write: Call };
+const { write } = methods;
+methods.write = function (this: unknown, ...args: unknown[]): unknown {
+    const [text, offset, encoding] = args as [unknown, number, unknown];
+    const bytes = this as Uint8Array;
+    const fits = typeof text === "string" && Number.isInteger(offset) && offset >= 0 && offset + text.length <= bytes.length;
+    if (!fits || args.length > 3 || !isUtf8(encoding) || NOT_ASCII.test(text)) return write.apply(this, args);
+    for (let i = 0; i < text.length; i++) bytes[offset + i] = text.charCodeAt(i);
+    return text.length;
+};
 
 const { INSPECT_MAX_BYTES, kMaxLength, SlowBuffer } = original;
 export const bufferModule = {

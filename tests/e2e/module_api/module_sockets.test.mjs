@@ -25,7 +25,10 @@ const CASES = {
         const socket = net.connect(port, "127.0.0.1"), data = Buffer.alloc(size, "0123456");
         socket.write("<");
         await once(socket, "connect");
-        socket.write(data);
+        socket.cork();
+        for (let at = 0; at < 300000; at += 30000) socket.write(data.subarray(at, at + 30000));
+        socket.uncork();
+        socket.write(data.subarray(300000));
         socket.end(">");
         const chunks = [];
         for await (const chunk of socket) chunks.push(chunk);
@@ -39,6 +42,14 @@ const CASES = {
         return sent;
     }`,
     drain: 'async () => (state.full.writableLength > 0 && await once(state.full, "drain"), state.full.destroy().writableLength)',
+    corked: `async ({ port }) => {
+        const socket = net.connect(port, "127.0.0.1"), bytes = Buffer.alloc(5, "-");
+        await once(socket, "connect");
+        socket.cork();
+        for (const chunk of [Buffer.from("a"), "b", Buffer.from("c"), "é", bytes]) socket.write(chunk);
+        const sizes = [bytes.write("d", 0), bytes.write("é", 1, "utf8"), bytes.write("xyz", 4), Buffer.byteLength("ab"), Buffer.byteLength("é")];
+        return [await textOf(socket.end()), sizes, bytes.toString("utf8", 0, 3), bytes.toString("utf8", 3, 9)];
+    }`,
     hold: `async ({ port }) => void await once((state.held = net.connect(port, "127.0.0.1")), "readable")`,
     release: `async () => {
         const before = state.held.bytesRead;
@@ -134,7 +145,10 @@ test('net.Socket has the events and states of Node.js', async () => {
     assert.deepEqual(await call('addresses', ['1.2.3.4', '::1', '::ffff:1.2.3.4', 'fe80::1%eth0', '1.2.3', '01.2.3.4', '1::2::3', 'db']), [4, 6, 6, 6, 0, 0, 0, 0]);
 });
 
-test('large and small writes arrive in order', async () => assert.equal(await call('bulk', { port: plain.port, size: 1 << 20 }), true));
+test('large and small writes arrive in order', async () => {
+    assert.equal(await call('bulk', { port: plain.port, size: 1 << 20 }), true);
+    assert.deepEqual(await call('corked', plain), ['abcédé-x', [1, 2, 1, 2, 2], 'dé', '-x']);
+});
 
 test('a peer that does not read stops the writer, and a module that does not read stops the peer', async () => {
     const deaf = await serve((socket) => socket.pause());

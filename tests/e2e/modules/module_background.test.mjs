@@ -41,6 +41,8 @@ const CASES = {
     postNow: '({ url }) => new Promise((done) => setTimeout(() => done(void fetch(url).then(() => fired.push("posted")))))',
     forget: '() => { for (let i = 0; i < 90; i++) setTimeout(() => {}, 1e6); return "ok"; }',
     loop: '() => void setInterval(() => { for (;;); }, 200)',
+    // The first version of the module leaves its function to the later ones.
+    inherited: `({ port }) => textOf((globalThis.open ??= () => net.connect(port, "127.0.0.1"))().end("ping"))`,
     ticks: '() => state.ticks',
 };
 
@@ -81,8 +83,10 @@ test('a connection outlives the route that opened it, and ends with its instance
     await gateway.admin('DELETE', '/api/v1/route/a');
     assert.equal((await call('b', 'ask', { id: 'x' }))[0], 'x');
     assert.equal(server.accepted, accepted);
+    assert.equal(await call('b', 'inherited'), 'ping');
     await deploy('plain', { scope: 'namespace' }, '// changed', ['b']);
     await until('it is closed', () => server.open.size === 0);
+    assert.equal(await call('b', 'inherited'), 'ping');
 });
 
 test('timers outlive their request only with the field', async () => {

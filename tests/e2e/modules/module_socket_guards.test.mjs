@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import test, { after, before } from 'node:test';
 import { settled, withServers } from '../lib/cluster.mjs';
-import { dgate } from '../lib/dgate.mjs';
+import { dgate, startDev } from '../lib/dgate.mjs';
 import { freePort, until, withGateway } from '../lib/gateway.mjs';
 import { LISTENER_PORTS } from '../lib/listeners.mjs';
 import { writeFiles } from '../lib/npm_project.mjs';
@@ -92,7 +92,7 @@ test('an idle socket is closed, unless it has keep-alive', async () => {
     await until('one is left', () => server.open.size === 1);
 });
 
-test('dgate-runtime allows loopback, and a run for the admin API nothing', async () => {
+test('module tests and dgate dev allow loopback, and a run for the admin API nothing', async (t) => {
     const source = `import net from "node:net";
         export const requestHandler = () => new Promise((done) => setTimeout(() => {
             try { net.connect(${server.port}, "127.0.0.1").end("ping").on("data", (text) => done(new Response(text))); } catch (error) { done(new Response(error.message)); }
@@ -100,11 +100,13 @@ test('dgate-runtime allows loopback, and a run for the admin API nothing', async
     const dir = join(teams.gateway.dir, 'project');
     writeFiles(dir, {
         'app.js': `let ticks = 0; setInterval(() => ticks++, 1000);\n${source}`,
+        'dgate.yaml': 'modules: [{ name: app, payloadFile: app.js, background: true }]\nroutes: [{ name: app, paths: [/], methods: [GET], modules: [app] }]\n',
         'app.test.js': `import { expect, it, route } from "dgate/test";
             it("connects", async () => expect((await route("./app.js", { background: true }).get("/")).text()).toBe("ping"));`,
     });
     const tested = await dgate(dir, ['test']);
     assert.equal(tested.status, 0, tested.stdout + tested.stderr);
+    assert.equal((await (await startDev(t, dir)).get('/')).text, 'ping');
     const run = await teams.call('root', 'POST', 'module-run', { modules: [{ name: 'm', payloadRaw: source }], request: { method: 'GET', path: '/' } });
     assert.match(run.text, /sockets are not available here/);
 });
