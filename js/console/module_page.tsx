@@ -89,7 +89,7 @@ function TestResponse({ result }: { result: RunResult }) {
     );
 }
 
-function TestRequestForm({ namespace, modules, api, route }: { namespace: string; modules: Source[]; api?: string; route?: Fields }) {
+function TestRequestForm({ namespace, modules, api, background, route }: { namespace: string; modules: Source[]; api?: string; background: boolean; route?: Fields }) {
     const [request, setRequest] = useState<TestRequest>({ method: 'GET', path: '', headers: '', body: '' });
     const [result, setResult] = useState<RunResult>();
     const [error, setError] = useState<unknown>();
@@ -101,7 +101,7 @@ function TestRequestForm({ namespace, modules, api, route }: { namespace: string
         event.preventDefault();
         setBusy(true);
         try {
-            setResult(await run(namespace, modules, { ...request, path: request.path || defaultPath }, route, upstream, api));
+            setResult(await run(namespace, modules, { ...request, path: request.path || defaultPath }, route, upstream, api, background));
             setError(undefined);
         } catch (e) {
             setError(e);
@@ -177,7 +177,7 @@ export function ModulePage({ parts }: { parts: string[] }) {
                 <aside aria-label="Module">
                     {!r.isNew && <Activity kind={kind} value={value} />}
                     {!r.isNew && <p class="about">{routes.length > 0 ? <>Used by {routes.map((route, i) => <>{i > 0 && ', '}<a href={routeLink(route)}>{nameOf(route)}</a></>)}</> : 'No route uses this module.'}</p>}
-                    {!readonly && <TestRequestForm namespace={namespace} modules={modules} api={api} route={routes[0]} />}
+                    {!readonly && <TestRequestForm namespace={namespace} modules={modules} api={api} background={value?.background === true} route={routes[0]} />}
                     {!r.isNew && <Log query={`namespace=${encodeURIComponent(namespace)}&module=${encodeURIComponent(name)}`} />}
                     <details class="more" open={r.isNew}>
                         <summary>Settings</summary>

@@ -41,11 +41,11 @@ export function paramsOf(pattern: string, path: string): Record<string, string> 
     return params;
 }
 
-export async function run(namespace: string, modules: Source[], input: TestRequest, route?: Fields, upstream?: string, moduleApi?: string): Promise<RunResult> {
+export async function run(namespace: string, modules: Source[], input: TestRequest, route?: Fields, upstream?: string, moduleApi?: string, background?: boolean): Promise<RunResult> {
     const headers = Object.fromEntries(input.headers.split('\n').filter(l => l.includes(':')).map(l => [l.slice(0, l.indexOf(':')).trim(), l.slice(l.indexOf(':') + 1).trim()]));
     const pattern = Array.isArray(route?.paths) ? String(route.paths[0]) : '';
     const request = { method: input.method, path: input.path, headers, body: input.body || undefined, params: paramsOf(pattern, input.path) };
-    return (await call<RunResult>('POST', `module-run?namespace=${encodeURIComponent(namespace)}`, { modules, request, upstream, moduleApi })).data;
+    return (await call<RunResult>('POST', `module-run?namespace=${encodeURIComponent(namespace)}`, { modules, request, upstream, moduleApi, background })).data;
 }
 
 /** Returns an example path that matches the pattern. */

@@ -337,6 +337,8 @@ static void build_args(struct admin_workbench *w, const json_t *body,
         add_request(w, json_object_get(body, "request"), problems);
     if (w->is_run)
         add_listeners(w);
+    if (w->is_run && json_is_true(json_object_get(body, "background")))
+        add_arg(w, "--background");
     if (w->is_run && upstream.len > 0)
         add_option(w, "--upstream", upstream);
     add_config(w, problems);

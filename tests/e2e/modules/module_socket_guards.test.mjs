@@ -94,12 +94,13 @@ test('an idle socket is closed, unless it has keep-alive', async () => {
 
 test('module tests and dgate dev allow loopback, and a run for the admin API nothing', async (t) => {
     const source = `import net from "node:net";
+        setInterval(() => {}, 1000);
         export const requestHandler = () => new Promise((done) => setTimeout(() => {
             try { net.connect(${server.port}, "127.0.0.1").end("ping").on("data", (text) => done(new Response(text))); } catch (error) { done(new Response(error.message)); }
         }));`;
     const dir = join(teams.gateway.dir, 'project');
     writeFiles(dir, {
-        'app.js': `let ticks = 0; setInterval(() => ticks++, 1000);\n${source}`,
+        'app.js': source,
         'dgate.yaml': 'modules: [{ name: app, payloadFile: app.js, background: true }]\nroutes: [{ name: app, paths: [/], methods: [GET], modules: [app] }]\n',
         'app.test.js': `import { expect, it, route } from "dgate/test";
             it("connects", async () => expect((await route("./app.js", { background: true }).get("/")).text()).toBe("ping"));`,
@@ -107,7 +108,7 @@ test('module tests and dgate dev allow loopback, and a run for the admin API not
     const tested = await dgate(dir, ['test']);
     assert.equal(tested.status, 0, tested.stdout + tested.stderr);
     assert.equal((await (await startDev(t, dir)).get('/')).text, 'ping');
-    const run = await teams.call('root', 'POST', 'module-run', { modules: [{ name: 'm', payloadRaw: source }], request: { method: 'GET', path: '/' } });
+    const run = await teams.call('root', 'POST', 'module-run', { modules: [{ name: 'm', payloadRaw: source }], background: true, request: { method: 'GET', path: '/' } });
     assert.match(run.text, /sockets are not available here/);
 });
 

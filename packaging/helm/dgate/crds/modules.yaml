@@ -60,6 +60,9 @@ spec:
                 enum:
                 - route
                 - namespace
+              background:
+                description: its timers outlive their request, and end with the module's instance
+                type: boolean
               limits:
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
