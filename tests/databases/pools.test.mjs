@@ -1,6 +1,6 @@
 // Top-level pools under load, with clients that disconnect and a database that restarts.
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { Agent } from 'node:http';
 import net from 'node:net';
 import test from 'node:test';
@@ -105,9 +105,10 @@ for (const [name, { start, size, source }] of Object.entries(POOLS))
                         (error) => new Response(error.message, { status: 502 }),
                     ));
                 } };`);
-            const descriptors = () => gateway.children('worker').reduce((n, { pid }) => n + readdirSync(`/proc/${pid}/fd`).length, 0);
+            const descriptors = () => gateway.children('worker').flatMap(({ pid }) => readdirSync(`/proc/${pid}/fd`).map((fd) => readlinkSync(`/proc/${pid}/fd/${fd}`)));
+            const sockets = () => descriptors().filter((target) => target.startsWith('socket:')).length;
             const workers = gateway.children('worker').map(({ pid }) => pid);
-            const before = descriptors();
+            const before = sockets();
             const totals = await load(gateway, server);
             t.diagnostic(JSON.stringify(totals));
             assert.ok(totals.connections >= 1 && totals.connections <= size * WORKERS);
@@ -122,6 +123,6 @@ for (const [name, { start, size, source }] of Object.entries(POOLS))
 
             await gateway.admin('DELETE', '/api/v1/route/app');
             await until('the connections end with the instance', () => connectionsTo(server.port).size === 0);
-            await until('the descriptors are closed', () => descriptors() <= before + 4 * WORKERS); // the JavaScript engine has its own
+            await until('the descriptors are closed', () => sockets() <= before);
         });
     });
