@@ -28,6 +28,7 @@ export class Background {
     // Code of an instance that has ended can still be reached through globalThis. It then uses that of its successor.
     state(): RequestState {
         if (this.#state !== undefined && host.alive(this.#state.handle)) return this.#state;
+        if (this.name === "") throw new Error("sockets and lookups need an import or require(), not process.getBuiltinModule()");
         const successor = live.has(this) ? undefined : [...live].findLast((other) => other.name === this.name);
         if (successor !== undefined) return successor.state();
         const state = (this.#state = addRoot(host.backgroundOpen(this.program, this.name)));

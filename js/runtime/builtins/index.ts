@@ -1,6 +1,6 @@
 // The modules that import finds without a route's help. Each is made for the module that imports it.
 
-import type { Background } from "../background";
+import { Background } from "../background";
 import { completeConsole, makeConsole } from "../console";
 import { UNSUPPORTED } from "../../shared/builtin_names";
 import { addLazily, loadNode } from "../node/library";
@@ -16,7 +16,7 @@ import { tool } from "./tool";
 
 declare function require(name: string): unknown;
 
-export type MakeBuiltin = (module: string, instance: { readonly background: Background }) => object;
+export type MakeBuiltin = (module: string, instance?: { readonly background: Background }) => object;
 
 // An ES module whose default export is itself.
 function esModule(members: object): object {
@@ -26,10 +26,12 @@ function esModule(members: object): object {
     return Object.freeze(out);
 }
 
+const ownerless = once(() => new Background("", 0)); // for process.getBuiltinModule()
+
 // A module whose sockets or lookups belong to the importing instance.
 function perInstance(load: () => (background: Background) => object): MakeBuiltin {
     const make = (background: Background): object => esModule({ ...background.builtin(load()) });
-    return (_module, instance) => instance.background.builtin(make);
+    return (_module, instance) => (instance?.background ?? ownerless()).builtin(make);
 }
 
 const httpModule = once(() => esModule(http));

@@ -112,6 +112,7 @@ const CASES = {
         await new Promise((done) => dns.lookup("localhost", { family: 4 }, (...args) => done(args))),
         await dns.promises.resolve4("localhost"),
     ]`,
+    ownerless: '({ port }) => process.getBuiltinModule("net").connect(port, "127.0.0.1")',
     srv: '() => dns.resolveSrv("a.test", () => {})',
 };
 
@@ -174,6 +175,7 @@ test('failures have the codes of Node.js, and unsupported options their names', 
     assert.match((await call('open', { port, localAddress: '127.0.0.1' })).message, /localAddress is not supported/);
     assert.match((await call('secure', { port, pfx: 'x' })).message, /pfx is not supported/);
     assert.match((await call('srv')).message, /dns.resolveSrv is not supported/);
+    assert.match((await call('ownerless', plain)).message, /need an import or require/);
 });
 
 test('an exception in a listener closes the socket', async () => {
