@@ -55,11 +55,12 @@ static void check_scheduled(const struct change_compile *c, const struct change_
 static void check_wasm_size(const struct change_compile *c, const struct change_part *e)
 {
     const json_int_t bytes = json_integer_value(json_object_get(*compiled_form_of(e), "wasmBytes"));
-    if ((size_t)bytes > c->options->wasm_max)
+    if ((size_t)bytes > c->options->wasm_max) {
         change_check_problem(&c->result->problems, e->path, "payload",
                              "its WebAssembly files have %lld bytes, and at most %zu are allowed "
                              "(limits.module_wasm_max)",
                              (long long)bytes, c->options->wasm_max);
+    }
 }
 
 static void on_tried(void *user, const json_t *problems, const struct err *error)
