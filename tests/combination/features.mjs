@@ -346,7 +346,7 @@ export const ROUTE_OPTIONS = {
         rare: true,
         // Without a service, the program's fetch() would go back to the gateway.
         fits: (slot, target) => target.forwards || !['program', 'cacheApi'].includes(name),
-        excludes: ['pipeResponse', 'htmlRewriter', 'cacheApi'].includes(name) ? ['llm', 'mcpServer', 'module watchEvents'] : { watchEvents: ['llm', 'mcpServer'] }[name],
+        excludes: ['pipeResponse', 'nodeStreams', 'htmlRewriter', 'cacheApi'].includes(name) ? ['llm', 'mcpServer', 'module watchEvents'] : { watchEvents: ['llm', 'mcpServer'] }[name],
         add: (route) => route.modules.unshift(name),
     }])),
 };

@@ -64,6 +64,15 @@ export const FILTERS = {
         await Promise.race([put, nap()]);
         return new Response(((await caches.default.match(key)) ?? r).body, r);
     } };`,
+    // The body passes through node:zlib.
+    nodeStreams: `import { waitUntil } from "cloudflare:workers";
+        import { pipeline, Readable } from "node:stream";
+        import { createGunzip, createGzip } from "node:zlib";
+        export function responseModifier(c) {
+            const u = c.upstream();
+            if (Math.random() < 0.2) waitUntil(nap());
+            if (u.body) u.setBody(new Response(pipeline(Readable.fromWeb(u.body), createGzip({ flush: 2 }), createGunzip(), () => {})).body);
+        }`,
     watchEvents: `export function responseModifier(c) {
         let n = 0;
         c.upstream().watchEvents({ member: "usage", onEvent: () => (n++ % 200 === 3 ? nap() : undefined) });

@@ -10,10 +10,10 @@ import { once } from 'node:events';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { builtinModules } from 'node:module';
-import { createServer as createTcpServer } from 'node:net';
 import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import esbuild from 'esbuild';
+import { startLdap, startMariadb, startPostgres, startRedis } from '../databases/servers.mjs';
 import { cli } from '../e2e/lib/cli.mjs';
 import { request, temporaryDirectory, withGateway } from '../e2e/lib/gateway.mjs';
 import { install, PROJECT } from './packages/install.mjs';
@@ -22,7 +22,8 @@ import { startWorkerd } from './packages/workerd.mjs';
 
 const TASKS = join(PROJECT, 'tasks');
 const EXPECTED = join(TASKS, 'expected.json');
-const DATABASES = { ioredis: 'redis', mysql2: 'mysql', pg: 'postgres', postgres: 'postgres' };
+const SERVERS = { ldap: startLdap, mysql: startMariadb, postgres: startPostgres, redis: startRedis };
+const DATABASES = { ioredis: 'redis', ldapts: 'ldap', mysql2: 'mysql', pg: 'postgres', postgres: 'postgres' };
 const FAIL_ON_WORKERD = ['google-auth', 'node-fetch']; // Node.js gives their expected responses
 
 const { values: { record }, positionals } = parseArgs({ options: { record: { type: 'boolean' } }, allowPositionals: true });
@@ -32,11 +33,6 @@ const expected = JSON.parse(readFileSync(EXPECTED, 'utf8'));
 async function listen(server) {
     await once(server.listen(0, '127.0.0.1').unref(), 'listening');
     return `127.0.0.1:${server.address().port}`;
-}
-
-/** Accepts any LDAP bind (RFC 4511, section 4.2.2). */
-function serveLdap(socket) {
-    socket.on('error', () => {}).once('data', (bind) => socket.write(Buffer.from([0x30, 12, 2, 1, bind[4], 0x61, 7, 10, 1, 0, 4, 0, 4, 0]))).unref();
 }
 
 /** The server behind workerd's Cache API. A PUT has the whole response as its body. */
@@ -110,14 +106,13 @@ install();
 const pem = { publicKeyEncoding: { type: 'spki', format: 'pem' }, privateKeyEncoding: { type: 'pkcs8', format: 'pem' } };
 const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048, ...pem });
 const mock = createServer({ keepAliveTimeout: 1000 }, mockHandler(publicKey));
-const peers = { privateKey, mock: `http://${await listen(mock)}`, ldap: `ldap://${await listen(createTcpServer(serveLdap))}` };
+const peers = { privateKey, mock: `http://${await listen(mock)}` };
 const servers = [];
 try {
     for (const kind of new Set(names.flatMap((name) => DATABASES[name] ?? []))) {
-        const { startMysql, startPostgres, startRedis } = await import('../databases/servers.mjs');
-        servers.push(await { mysql: startMysql, postgres: startPostgres, redis: startRedis }[kind]());
-        const { port, user, password, database } = servers.at(-1);
-        peers[kind] = { host: '127.0.0.1', port, user, password, database };
+        servers.push(await SERVERS[kind]());
+        const { port, password } = servers.at(-1);
+        peers[kind] = { host: '127.0.0.1', port, password, user: 'app', ...(kind === 'postgres' && { database: 'postgres' }) };
     }
     if (record) {
         const cacheUrl = `http://${await listen(createServer(cacheHandler()))}`;
@@ -125,7 +120,7 @@ try {
         writeFileSync(EXPECTED, `{\n${Object.keys(expected).sort().map((name) => `"${name}": ${JSON.stringify(expected[name])}`).join(',\n')}\n}\n`);
     } else {
         await withGateway({ workers: 1, proxy: { wasm_namespaces: ['default'] } }, async (gateway) => {
-            await gateway.put('namespace', { name: 'default' });
+            await gateway.put('namespace', { name: 'default', allowedSockets: servers.map(({ port }) => `127.0.0.1:${port}`) });
             await each(async (name) => assert.deepEqual(await onGateway(gateway, name, peers), expected[name]), gateway);
         });
     }

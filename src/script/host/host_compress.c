@@ -37,11 +37,11 @@ static JSValueRef create(JSContextRef ctx, JSObjectRef function, JSObjectRef thi
     char space[FORMAT_SIZE];
     struct str format = {0};
     struct compressor *c = NULL;
-    if (jsvalue_into(ctx, host_argument(ctx, argc, argv, 0), space, sizeof(space), &format))
+    if (jsvalue_into(ctx, host_argument(ctx, argc, argv, 0), space, sizeof(space), &format)) {
+        const bool is_large = str_eq(format, STR("br")) || str_eq(format, STR("zstd"));
         c = heap_ledger_add(compressor_create(format, -1),
-                            str_eq(format, STR("br")) || str_eq(format, STR("zstd"))
-                                ? LARGE_STATE_BYTES
-                                : STATE_BYTES);
+                            is_large ? LARGE_STATE_BYTES : STATE_BYTES);
+    }
     return c != NULL ? JSObjectMake(ctx, compressor_class(), c) : JSValueMakeUndefined(ctx);
 }
 
