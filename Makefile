@@ -142,7 +142,7 @@ interop: deps-interop release ## run third-party conformance suites: h2spec, gRP
 	node tests/interop/mcp.mjs
 	node tests/interop/llm.mjs
 
-interop-packages: deps-test release ## run programs made of npm packages, and compare their responses with those of workerd
+interop-packages: deps-databases release ## run programs made of npm packages, and compare their responses with those of workerd
 	node tests/interop/package_tasks.mjs
 
 interop-collector: deps-test release ## export to an OpenTelemetry Collector, which is built first (needs Go)
