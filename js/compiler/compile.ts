@@ -45,6 +45,7 @@ export interface Compiled extends Handlers, ExportFacts {
     importPositions: [line: number, column: number][];
     flavour: Exclude<Api, "auto">;
     waits: boolean; // "await" outside of functions
+    mayUseFunction: true;
     readsRequestBody: boolean;
     readsResponseBody: boolean;
     watchesEvents?: true;
@@ -199,6 +200,7 @@ class Compilation {
                 importPositions: imports.map((i) => this.#problems.position(i.at)),
                 flavour: facts.dgate1 ? "dgate1" : "dgate2",
                 waits: this.#survey.waits,
+                mayUseFunction: true,
                 readsRequestBody: facts.readsRequestBody,
                 readsResponseBody: facts.readsResponseBody,
                 ...(facts.watchesEvents && { watchesEvents: true }),

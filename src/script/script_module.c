@@ -59,6 +59,7 @@ void script_module_init(struct script_module *u, const struct model_module *m,
         .has_own_cpu = overrides->cpu_ns > 0,
         .has_background = m->background,
         .bounds_work = bounds_work,
+        .may_use_function = json_is_true(json_object_get(m->compiled, "mayUseFunction")),
         .credit = (uint64_t)l.log_rate * BURST_SECONDS * LINE,
         .refilled_ms = now_ms,
     };

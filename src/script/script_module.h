@@ -19,6 +19,7 @@ struct script_module {
     struct script_limits limits; /* the server's limits with the module's overrides */
     bool has_own_cpu;            /* it sets limits.cpu, and so gets no burst allowance */
     bool bounds_work;            /* as "boundsWork" in compiler/compiler.h */
+    bool may_use_function;       /* as "mayUseFunction" there */
     uint64_t credit;             /* log budget, in thousandths of a line */
     uint64_t refilled_ms;
     uint64_t dropped; /* lines dropped since the last report */

@@ -63,6 +63,14 @@ static void check_wasm_size(const struct change_compile *c, const struct change_
     }
 }
 
+/* A library that finds Function in top-level code may use it in requests, where it throws. So a
+ * module that was stored without Function keeps its other path until it is uploaded again. */
+static void keep_function_off(const struct change_part *e, const json_t *old, json_t *fresh)
+{
+    if (e->resource->was_stored && old != NULL && json_object_get(old, "mayUseFunction") == NULL)
+        (void)json_object_del(fresh, "mayUseFunction");
+}
+
 static void on_tried(void *user, const json_t *problems, const struct err *error)
 {
     struct change_compile *c = user;
@@ -81,6 +89,7 @@ static void on_compiled(void *user, json_t *json, struct model_problems *problem
     const struct change_options *options = c->options;
     char field[FIELD_SIZE];
     if (json != NULL) {
+        keep_function_off(e, *compiled_form_of(e), json);
         json_decref(*compiled_form_of(e));
         *compiled_form_of(e) = json;
         check_scheduled(c, e);

@@ -1,8 +1,17 @@
 /* Function constructor binding (decision 0160). */
 #include "script/host/host_groups.h"
 #include "script/jsc/jsc_private.h"
+#include "script/script_module.h"
 #include "script/script_program.h"
 #include "script/vm_entry.h"
+
+static bool is_allowed(const struct vm_entry *e)
+{
+    if (e->program == NULL || e->program->startup_ms == 0)
+        return false;
+    const struct script_module *m = script_program_find_module(e->program, e->site.module);
+    return m == NULL || m->may_use_function;
+}
 
 /* makeFunction(parameters, body): undefined unless top-level code runs. Compiling runs no
  * JavaScript, so no module sees eval() enabled. */
@@ -12,8 +21,8 @@ static JSValueRef make_function(JSContextRef ctx, JSObjectRef function, JSObject
     (void)function;
     (void)this;
     const struct vm_entry *e = vm_entry_vm()->entry;
-    if (e->program == NULL || e->program->startup_ms == 0 || argc != 2 ||
-        !JSValueIsString(ctx, argv[0]) || !JSValueIsString(ctx, argv[1]))
+    if (!is_allowed(e) || argc != 2 || !JSValueIsString(ctx, argv[0]) ||
+        !JSValueIsString(ctx, argv[1]))
         return JSValueMakeUndefined(ctx);
     JSStringRef parameters = JSValueToStringCopy(ctx, argv[0], exception);
     JSStringRef body = parameters != NULL ? JSValueToStringCopy(ctx, argv[1], exception) : NULL;

@@ -94,11 +94,12 @@ const FORMATS = {
     10: ['route/default/secure', { redirectHttps: true }],
     11: ['route/default/hooks', { modules: ['dgate:webhook'], policies: { upstreamModifier: { name: 'dgate:upstream-auth' } } }],
     12: ['route/default/office', { when: { clients: ['10.0.0.0/8'] }, policies: { errorPages: { html: { '5xx': '<h1>Closed</h1>' } } } }],
+    13: ['namespace/stock', { allowedSockets: ['db.internal:5432'] }],
 };
 for (const format of Object.keys(FORMATS)) {
     test(`a store of format ${format} opens whole`, () => withHome(async (home) => {
         assert.equal(spawnSync('tar', ['xzf', `tests/formats/${format}.tar.gz`, '-C', home]).status, 0);
-        await withGateway({ workers: 1 }, async (gateway) => {
+        await withGateway({ workers: 1, proxy: { wasm_namespaces: ['default'] } }, async (gateway) => {
             for (const [since, [path, want]] of Object.entries(FORMATS))
                 if (Number(since) <= Number(format)) assertHas((await gateway.admin('GET', `/api/v1/${path}`)).json.data, want, path);
             if (format >= 5) assertHas((await gateway.admin('GET', '/api/v1/namespace/confined')).json.data, { allowedHosts: ['*.confined.example'] }, 'namespace');
@@ -107,6 +108,10 @@ for (const format of Object.keys(FORMATS)) {
                 assertHas((await gateway.admin('GET', '/api/v1/route/default/chat')).json.data, { policies }, 'chat');
                 assertHas((await gateway.admin('GET', '/api/v1/route/default/app')).json.data, { rawPathFallback: true, limitGroup: 'app' }, 'app');
                 assertHas((await gateway.admin('GET', '/api/v1/service/default/app')).json.data, { buffering: 'chunked', locationRewrites: ['/ /app/'] }, 'app');
+            }
+            if (format >= 13) {
+                assertHas((await gateway.admin('GET', '/api/v1/module/default/ticker')).json.data, { background: true }, 'ticker');
+                assert.equal((await gateway.proxy('/sum')).text, '5');
             }
             assert.deepEqual((await gateway.proxy('/count')).json, { visits: Number(format) });
         }, { dir: home });
