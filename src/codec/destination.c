@@ -34,10 +34,11 @@ static bool is_name(struct str name)
 
 static bool is_made_of(struct str text, struct str punctuation)
 {
-    for (size_t i = 0; i < text.len; i++)
+    for (size_t i = 0; i < text.len; i++) {
         if (!isxdigit((unsigned char)text.p[i]) &&
             str_index(punctuation, text.p[i], 0) == punctuation.len)
             return false;
+    }
     return true;
 }
 
