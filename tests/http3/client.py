@@ -55,6 +55,14 @@ QuicStreamSender.reset = reset_once
 
 class Quic(QuicConnection):
     paused = frozenset()
+    extra = ()  # frames for the next packet: their type and integers
+
+    def _write_connection_limits(self, builder, space):
+        for kind, *numbers in self.extra:
+            payload = b"".join(map(encode_uint_var, numbers))
+            builder.start_frame(kind, capacity=1 + len(payload)).push_bytes(payload)
+        self.extra = ()
+        super()._write_connection_limits(builder, space)
 
     def _write_stream_limits(self, builder, space, stream):
         if stream.stream_id not in self.paused:
@@ -190,6 +198,10 @@ class Connection(asyncio.DatagramProtocol):
         """Sends size bytes without the first, so that the server must hold them."""
         self.send(stream, bytes(size), False)
         self.quic._streams[stream].sender._pending.subtract(0, 1)
+
+    def quic_frame(self, stream, kind, numbers):
+        self.quic._get_or_create_stream_for_send(stream)
+        self.quic.extra += ((kind, stream, *numbers),)
 
     def reset(self, stream, code):
         self.quic.reset_stream(stream, code)

@@ -48,9 +48,45 @@ test('invalid input', (t) => withOrigin({}, async (site) => {
         await assert.rejects(site.connect().fetch('/', { method: 'POST', headers: { 'content-length': 1 }, body: 'GET / HTTP/1.1\r\n\r\n' }), { code: CODE.MESSAGE_ERROR });
     });
 
-    await t.test('a header with a line break is not forwarded', async () => {
-        const { headers } = (await bystander.fetch('/', { headers: { a: 'b\r\nx-admin: 1', 'c\r\nx-admin': '1' } })).json;
-        assert.deepEqual([headers.a, headers['x-admin']], [undefined, undefined]);
+    await t.test('an invalid header or trailer gets 400, and is not just dropped', async () => {
+        for (const field of [['a', 'b\r\nx-admin: 1'], ['c\r\nx-admin', '1'], ['authorization', 'Bearer x '], ['a', '\0'], ['', 'b'], ['host', 'a/b']]) {
+            const { status, json } = await responseOf(bystander.request([...GET, field, ['x', 'y'.repeat(3000)]], { endStream: true }));
+            assert.deepEqual([status, json.code], [400, 'malformed_request'], JSON.stringify(field));
+        }
+        for (const [value, status] of [['valid', 200], ['a\nb', 400]]) {
+            const stream = bystander.request({ ':method': 'POST' });
+            stream.write('body');
+            stream.sendTrailers({ t: value });
+            assert.equal((await responseOf(stream)).status, status);
+        }
+    });
+
+    await t.test('a PRIORITY_UPDATE may arrive in pieces', async () => {
+        const sendControl = (session, hex) => session.command('raw', { stream: 2, data: Buffer.from(hex, 'hex').toString('base64') });
+        const session = site.connect();
+        for (const hex of ['800f07000420', '753d31', '800f070005', '40', '24', '75', '3d31800f07000428', '753d31']) {
+            sendControl(session, hex);
+            assert.equal((await session.fetch('/')).status, 200);
+        }
+        sendControl(session, '0d0705800f07000400'); // inside a MAX_PUSH_ID that is too long
+        assert.equal(await session.ended, CODE.FRAME_ERROR);
+    });
+
+    await t.test('any frame may open a request stream', async () => {
+        const [RESET_STREAM, STOP_SENDING, MAX_STREAM_DATA, STREAM_DATA_BLOCKED] = [0x4, 0x5, 0x11, 0x15];
+        const rows = [[MAX_STREAM_DATA, [1 << 20], 200], [STREAM_DATA_BLOCKED, [0], 200], [STOP_SENDING, [CODE.REQUEST_CANCELLED], 'reset'], [RESET_STREAM, [0, 1000], 'reset']];
+        const session = site.connect();
+        await session.fetch('/');
+        for (const [kind, numbers, expected] of rows) {
+            const stream = session.open();
+            const outcome = responseOf(stream).then(({ status }) => status, () => 'reset');
+            stream.command('quic_frame', { kind, numbers });
+            await session.fetch('/'); // on a higher stream
+            stream.command('headers', { headers: GET, end: kind !== RESET_STREAM });
+            assert.equal(await outcome, expected, `frame ${kind}`);
+        }
+        assert.equal((await session.fetch('/')).status, 200);
+        session.destroy();
     });
 
     await t.test('invalid frames close their connection', async () => {

@@ -48,6 +48,7 @@ static int on_header(nghttp3_conn *http, int64_t id, int32_t token, nghttp3_rcbu
     (void)flags;
     (void)stream;
     struct h3_stream *s = reading(user);
+    s->fields_read[s->head_read]++;
     if (!s->is_live || !h3_stream_keeps_request(s))
         return 0;
     struct http2_head *head = s->head_read ? &s->trailers : &s->head;
@@ -146,6 +147,19 @@ static int on_stream_open(ngtcp2_conn *q, int64_t id, void *user)
     return ngtcp2_conn_set_stream_user_data(q, id, h3_stream_create(session_of(user), id));
 }
 
+static nghttp3_ssize read_request(struct h3_stream *s, const uint8_t *data, size_t len, bool fin)
+{
+    h3_fields_count(&s->sent, data, len);
+    return nghttp3_conn_read_stream(s->session->http, s->id, data, len, fin);
+}
+
+static nghttp3_ssize read_unidirectional(struct h3_session *h, int64_t id, const uint8_t *data,
+                                         size_t len, bool fin)
+{
+    h3_session_check_flood(h, h2_flood_control(&h->flood, h3_session_now_ms(h)), "control frames");
+    return h3_control_read(&h->control, h->http, id, data, len, fin);
+}
+
 static int on_stream_data(ngtcp2_conn *q, uint32_t flags, int64_t id, uint64_t offset,
                           const uint8_t *data, size_t len, void *user, void *stream)
 {
@@ -153,11 +167,9 @@ static int on_stream_data(ngtcp2_conn *q, uint32_t flags, int64_t id, uint64_t o
     struct h3_session *h = session_of(user);
     const bool fin = (flags & NGTCP2_STREAM_DATA_FLAG_FIN) != 0;
     assert((stream != NULL) == (ngtcp2_is_bidi_stream(id) != 0));
-    if (stream == NULL)
-        h3_session_check_flood(h, h2_flood_control(&h->flood, h3_session_now_ms(h)),
-                               "control frames");
     h->reading = stream;
-    const nghttp3_ssize framing = nghttp3_conn_read_stream(h->http, id, data, len, fin);
+    const nghttp3_ssize framing = stream != NULL ? read_request(stream, data, len, fin)
+                                                 : read_unidirectional(h, id, data, len, fin);
     const int result = checked(h, framing);
     h->reading = NULL;
     if (result != 0)

@@ -7,7 +7,6 @@
 
 enum {
     STREAMS_DEFAULT = 128,
-    UNIDIRECTIONAL_MAX = 16, /* three are required; clients add reserved types */
     CONNECTION_WINDOW = 1 << 20,
     TICK_MIN_MS = 10,
     TICK_MAX_MS = 1000,
@@ -90,7 +89,7 @@ void h3_session_init(struct h3_session *h, struct quic_conn *c)
 void h3_session_set_limits(const struct h3_session *h, ngtcp2_transport_params *params)
 {
     params->initial_max_streams_bidi = h->streams_max;
-    params->initial_max_streams_uni = UNIDIRECTIONAL_MAX;
+    params->initial_max_streams_uni = H3_CONTROL_STREAMS_MAX;
     params->initial_max_stream_data_bidi_remote = H2_WINDOW_INITIAL;
     params->initial_max_stream_data_uni = H2_WINDOW_INITIAL;
     params->initial_max_data = h->recv_size;

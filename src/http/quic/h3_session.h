@@ -9,6 +9,7 @@
 #include "base/ilist.h"
 #include "http/exchange.h"
 #include "http/h2_flood.h"
+#include "http/quic/h3_control.h"
 
 struct h3_stream;
 struct quic_conn;
@@ -28,6 +29,7 @@ struct h3_session {
     uint64_t tick_ms;   /* when timeouts were last checked */
     uint64_t acked_ms;  /* when the client last acknowledged body bytes */
     struct h2_flood flood;
+    struct h3_control control;
 
     struct ilist all;          /* request streams; a closed one stays until its exchange ends */
     struct ilist ready;        /* streams with pending work */

@@ -221,8 +221,19 @@ static bool seems_bodiless(const struct http2_head *h)
            str_eq(method, STR("DELETE")) || str_eq(method, STR("OPTIONS"));
 }
 
+/* Fails the head or the trailers if nghttp3 has dropped a field. */
+static void check_fields(struct h3_stream *s, bool is_trailers)
+{
+    static const struct http1_error invalid = {"http3.bad_field", 400,
+                                               "a header has an invalid name or value"};
+    struct http2_head *h = is_trailers ? &s->trailers : &s->head;
+    if (h->error == NULL && s->fields_read[is_trailers] != s->sent.lines[is_trailers])
+        h->error = &invalid;
+}
+
 void h3_stream_receive_head(struct h3_stream *s)
 {
+    check_fields(s, false);
     s->head_read = true;
     s->awaits_end = seems_bodiless(&s->head);
     s->request_left = s->head.head.content_length;
@@ -263,9 +274,11 @@ void h3_stream_begin_trailers(struct h3_stream *s)
 
 void h3_stream_receive_end(struct h3_stream *s)
 {
-    const struct http1_error *error = s->trailers.error;
     if (!s->is_live) /* body bytes may have been dropped */
         return;
+    if (h3_stream_keeps_request(s))
+        check_fields(s, true);
+    const struct http1_error *error = s->trailers.error;
     s->in_ended = true;
     if (!s->head_read) {
         h3_stream_reject(s, NGHTTP3_H3_REQUEST_INCOMPLETE);

@@ -11,6 +11,7 @@
 #include "codec/http/http2_head.h"
 #include "http/exchange.h"
 #include "http/quic/h3_body.h"
+#include "http/quic/h3_fields.h"
 #include "http/server/body_rate.h"
 #include "http/server/h2_window.h"
 
@@ -63,6 +64,8 @@ struct h3_stream {
     struct body_rate body_rate;
     struct buf in;
     struct h3_body out;
+    struct h3_fields sent;   /* the fields that the client sent */
+    uint32_t fields_read[2]; /* those that nghttp3 passed on: of the head and of the trailers */
     struct http2_head head;
     struct http2_head trailers;
 };
