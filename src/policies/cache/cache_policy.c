@@ -314,6 +314,17 @@ static enum proxy_action on_response(struct proxy_request *r, const void *config
     return PROXY_NEXT;
 }
 
+/* A module's stream that has replaced the upstream's response may last for hours. Other requests
+ * must not wait for the entry until then. */
+static bool on_response_body(struct proxy_request *r, const void *config, struct http_head *head)
+{
+    (void)config;
+    (void)head;
+    if (r->response.is_module_stream && r->attempt.up == NULL && cache_state_of(r) != NULL)
+        cache_storage_abandon(r);
+    return true;
+}
+
 /* stale-if-error (RFC 5861). */
 static bool serve_stale(struct proxy_request *r, const void *config)
 {
@@ -412,6 +423,7 @@ const struct policy_type cache_policy = {
     .finish = finish,
     .phases[POLICY_BEFORE_UPSTREAM] = look_up,
     .phases[POLICY_UPSTREAM_RESPONSE] = on_response,
+    .response_body = on_response_body,
     .upstream_error = serve_stale,
     .credential = credential_at,
     .log = log_result,

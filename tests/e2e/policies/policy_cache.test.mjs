@@ -241,6 +241,20 @@ test('modules see a cached response like an upstream response', () => {
     }, { route: { modules: ['upper'] } });
 });
 
+test('requests do not wait for a response that a module has replaced with a stream', () => {
+    const source = `import { eventStream } from "dgate/pubsub";
+        export const responseModifier = () => eventStream("news");`;
+    const unfinished = (req, res) => res.writeHead(200, { 'Cache-Control': 'max-age=600' }).write('begin');
+    return withCache({}, unfinished, async (gateway, requests, put) => {
+        await gateway.module('events', source);
+        await put();
+        // The lock of the first request would hold the second for ten seconds.
+        const open = () => fetch(gateway.proxyUrl, { signal: AbortSignal.timeout(8000) });
+        for (const response of [await open(), await open()]) await response.body.cancel();
+        assert.equal(requests.length, 2);
+    }, { route: { modules: ['events'] } });
+});
+
 test('client disconnects and oversized responses leave nothing behind', async () => {
     const large = 'x'.repeat(1024 * 1024);
     const handler = (req, res, n) => {
