@@ -18,6 +18,7 @@
 #include "proxy/forward/proxy_tunnel.h"
 #include "proxy/modules/module_call.h"
 #include "proxy/modules/module_error.h"
+#include "proxy/modules/module_stream.h"
 #include "proxy/proxy_error.h"
 #include "script/script_reload.h"
 
@@ -32,12 +33,13 @@ struct module_websocket {
     struct group *group;        /* NULL: it is not open, or was told to reconnect */
     struct ilist_node node;
     const struct exchange_events *proxy_events; /* of the client's exchange; NULL: not replaced */
+    bool is_event_stream;
 };
 
-/* The open connections of one program. It is never empty. */
+/* The open WebSockets of one program, or its event streams. It is never empty. */
 struct group {
     struct hmap_node node;
-    uintptr_t program; /* the key */
+    uintptr_t key; /* the program's address; plus one for event streams */
     struct ilist members;
     size_t count;
 };
@@ -94,7 +96,8 @@ static void on_check(struct timeout *t)
     size_t due = 0;
     hmap_for_each (n, &all->groups) {
         const struct group *g = container_of(n, struct group, node);
-        if (!all->proxy->is_draining && !is_outdated(first_of(g)->request))
+        const bool is_restarting = all->proxy->is_draining && !first_of(g)->is_event_stream;
+        if (!is_restarting && !is_outdated(first_of(g)->request))
             continue;
         due += g->count;
         for (struct ilist_node *m = g->members.head.next;
@@ -103,7 +106,10 @@ static void on_check(struct timeout *t)
     }
     for (size_t i = 0; i < closing.n; i++) {
         leave_group(closing.v[i]);
-        close_both(closing.v[i], WEBSOCKET_RESTART, STR("restarting"));
+        if (closing.v[i]->is_event_stream)
+            module_stream_flow.disconnect(closing.v[i]->request);
+        else
+            close_both(closing.v[i], WEBSOCKET_RESTART, STR("restarting"));
     }
     vec_finish(&closing);
     all->batch = due <= batch ? 0 : due / BATCHES > batch ? due / BATCHES : batch;
@@ -111,15 +117,15 @@ static void on_check(struct timeout *t)
         timeout_set(t, all->batch > 0 ? BATCH_INTERVAL_MS : CHECK_INTERVAL_MS);
 }
 
-static struct group *group_of(struct module_websockets *all, uintptr_t program)
+static struct group *group_of(struct module_websockets *all, uintptr_t key)
 {
-    struct hmap_node *n = hmap_get(&all->groups, (struct str){(char *)&program, sizeof(program)});
+    struct hmap_node *n = hmap_get(&all->groups, (struct str){(char *)&key, sizeof(key)});
     if (n != NULL)
         return container_of(n, struct group, node);
     struct group *g = mem_alloc(sizeof(*g));
-    g->program = program;
+    g->key = key;
     ilist_init(&g->members);
-    hmap_add(&all->groups, &g->node, (struct str){(char *)&g->program, sizeof(program)});
+    hmap_add(&all->groups, &g->node, (struct str){(char *)&g->key, sizeof(key)});
     return g;
 }
 
@@ -131,11 +137,20 @@ static void join_group(struct module_websocket *w)
         p->websockets->proxy = p;
         timeout_init(&p->websockets->timer, p->loop, on_check);
     }
-    w->group = group_of(p->websockets, (uintptr_t)w->request->program);
+    w->group = group_of(p->websockets, (uintptr_t)w->request->program + w->is_event_stream);
     w->group->count++;
     ilist_push(&w->group->members, &w->node);
     if (!timeout_is_set(&p->websockets->timer))
         timeout_set(&p->websockets->timer, CHECK_INTERVAL_MS);
+}
+
+void module_websocket_track_events(struct proxy_request *r)
+{
+    struct module_websocket *w = mem_alloc(sizeof(*w));
+    r->modules->websocket = w;
+    w->request = r;
+    w->is_event_stream = true;
+    join_group(w);
 }
 
 void module_websocket_drain(struct proxy *p)

@@ -2,7 +2,8 @@
  * request whose modules take neither keeps the byte tunnel (proxy/forward/proxy_tunnel.h).
  *
  * The request and its run last as long as the client's connection. That closes with 1012 when the
- * worker drains, or when the route no longer runs the request's program. */
+ * worker drains, or when the route no longer runs the request's program. The latter
+ * also ends the event streams of dgate/pubsub, so they are tracked here too. */
 #ifndef PROXY_MODULES_MODULE_WEBSOCKET_H
 #define PROXY_MODULES_MODULE_WEBSOCKET_H
 
@@ -28,6 +29,10 @@ enum proxy_action module_websocket_relay(struct proxy_request *r);
 /* Describes the client's connection for a trace. Returns false if a is full. */
 bool module_websocket_describe(const struct proxy_request *r, struct arena *a, struct str *ret)
     __attribute__((warn_unused_result));
+
+/* Aborts the response, which streams the events of a subscription, once the route no longer runs
+ * the request's program. Requires that r->modules->websocket is NULL. */
+void module_websocket_track_events(struct proxy_request *r);
 
 /* Ends the request's use of both connections. Requires r->modules->websocket. */
 void module_websocket_finish(struct proxy_request *r);

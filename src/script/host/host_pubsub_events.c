@@ -9,6 +9,7 @@
 #include "script/host/host_pubsub.h"
 #include "script/host/host_stream.h"
 #include "script/jsc/jsvalue.h"
+#include "script/script_events.h"
 #include "script/script_pending.h"
 #include "script/vm_entry.h"
 
@@ -143,6 +144,11 @@ static size_t count_streams(const struct script_run *r)
     ilist_for_each (n, &r->pending)
         count += container_of(n, struct script_pending, node)->kind == &kind;
     return count;
+}
+
+bool script_events_are_open(const struct script_run *r)
+{
+    return count_streams(r) > 0;
 }
 
 /* eventsOpen(handle, retryMs): the stream's ID */

@@ -1,5 +1,6 @@
 // Publish and subscribe (docs/guides/modules/pubsub.md).
 import assert from 'node:assert/strict';
+import http2 from 'node:http2';
 import test, { after, before } from 'node:test';
 import { Gateway, until } from '../lib/gateway.mjs';
 import { metrics } from '../lib/metrics.mjs';
@@ -8,7 +9,7 @@ import { SOURCE, connect, listen, onEachWorker, publish, received } from '../lib
 
 let gateway;
 before(async () => {
-    gateway = await new Gateway({}).start();
+    gateway = await new Gateway({ proxy: { enable_h2c: true } }).start();
     await addNamespace(gateway, ['a', 'b'], SOURCE);
 });
 after(() => gateway.remove());
@@ -126,6 +127,46 @@ test('a flood while a worker is stopped disconnects only the subscribers of that
     assert.deepEqual(flooded.filter((client) => client.ended).map((client) => [client.ended, client.messages]), [['aborted', []], [1013, []]]);
     await closeAll(flooded, others);
     assert.equal(await disconnects('overload'), 2);
+});
+
+test('a slow event stream does not hold back another on its HTTP/2 connection', async () => {
+    const session = http2.connect(gateway.proxyUrl);
+    const open = () => new Promise((done) => {
+        const stream = session.request({ ':authority': 'a.test', ':path': '/events?topic=h2' });
+        stream.on('error', () => {}).on('response', () => done(stream));
+    });
+    const [slow, fast] = [await open(), await open()];
+    const before = await disconnects('slow');
+    let text = '';
+    let expected = ':\n\n';
+    fast.setEncoding('utf8').on('data', (chunk) => (text += chunk));
+    const events = (all) => all.replace(/^:\n\n/gm, '');
+    await until('the slow stream is disconnected', async () => {
+        await publish(gateway, { topic: 'h2', size: 250000 });
+        expected += `data: ${'x'.repeat(250000)}\n\n`;
+        await until('the event arrives', () => events(text) === events(expected));
+        return (await disconnects('slow')) > before;
+    }, 60000, 0);
+    await until('its stream is reset', () => slow.closed);
+    assert.equal(fast.closed, false);
+    session.destroy();
+    await noSubscribers();
+});
+
+test('a change of its module or route disconnects an event stream, and other changes do not', async () => {
+    const other = await listen(gateway, '/events?topic=x');
+    for (const change of [
+        () => addNamespace(gateway, 'c', `${SOURCE} // changed`),
+        () => gateway.admin('DELETE', '/api/v1/route/r?namespace=c'),
+    ]) {
+        await addNamespace(gateway, 'c', SOURCE);
+        const clients = await Promise.all(['events', 'wrapped', 'piped'].map((path) => listen(gateway, `/${path}?topic=x`, 'c')));
+        await change();
+        await until('they are disconnected', () => clients.every((client) => client.ended === 'aborted'));
+    }
+    await publish(gateway, { topic: 'x', data: 'still here' });
+    await received(other, 1);
+    await closeAll(other);
 });
 
 test('a trace shows the topic, and not the data', async () => {

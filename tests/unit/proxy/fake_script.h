@@ -7,6 +7,7 @@
 #include "base/now.h"
 #include "http/websocket_stats.h"
 #include "script/script_clock.h"
+#include "script/script_events.h"
 #include "script/script_reload.h"
 #include "testing.h"
 
@@ -357,6 +358,12 @@ void script_finish_begin(struct script_run *r, struct str outcome, void (*releas
     (void)outcome;
     release(user);
     fail_msg("no fake program has a requestFinished function");
+}
+
+bool script_events_are_open(const struct script_run *r)
+{
+    (void)r;
+    return false;
 }
 
 bool script_run_is_idle(const struct script_run *r)
