@@ -325,27 +325,33 @@ struct eviction {
     const struct record *incoming;
     uint64_t now_ns;
     int chances;
+    uint64_t spared; /* bytes of protected records, moved or not */
     uint32_t moved;
 };
 
-/* An owner above its share cannot evict the records of one within its share. */
+/* Replaced and deleted records fill the ring, but count for no owner. */
+static bool is_half_unused(const struct locked_shard *h)
+{
+    return atomic_load(&h->shard->bytes) + atomic_load(&h->shard->entries) * sizeof(struct record) <
+           h->capacity / 2;
+}
+
+/* An owner above its share cannot evict the records of one that uses less. No owner evicts those of
+ * another while half of the ring is unused. */
 static bool is_protected(const struct locked_shard *h, const struct eviction *e,
                          const struct record *r)
 {
-    const uint32_t share = h->capacity / SHARE_PARTS;
-    return e->moved < MOVED_MAX && e->moved < h->capacity &&
-           usage_of(h, r) != usage_of(h, e->incoming) && *usage_of(h, r) <= share &&
-           *usage_of(h, e->incoming) + e->incoming->size > share;
+    const uint32_t writer = *usage_of(h, e->incoming) + e->incoming->size;
+    if (e->moved >= MOVED_MAX || e->spared >= h->capacity ||
+        usage_of(h, r) == usage_of(h, e->incoming))
+        return false;
+    return (writer > h->capacity / SHARE_PARTS && writer > *usage_of(h, r)) || is_half_unused(h);
 }
 
-static bool should_reinsert(const struct locked_shard *h, struct eviction *e,
-                            const struct record *r)
+/* Returns the free bytes directly before the oldest record. */
+static uint32_t gap_before_tail(const struct node_cache_shard *s)
 {
-    if (is_protected(h, e, r)) {
-        e->moved += r->size;
-        return true;
-    }
-    return r->was_read && e->chances-- > 0;
+    return s->head <= s->tail ? s->tail - s->head : s->tail;
 }
 
 /* Makes the oldest record the newest where it is, by padding the free space. Returns false if the
@@ -353,7 +359,7 @@ static bool should_reinsert(const struct locked_shard *h, struct eviction *e,
 static bool keep_in_place(const struct locked_shard *h, struct record *r)
 {
     struct node_cache_shard *s = h->shard;
-    const uint32_t gap = s->head <= s->tail ? s->tail - s->head : s->tail;
+    const uint32_t gap = gap_before_tail(s);
     if (gap > 0 && gap < sizeof(*r))
         return false;
     if (s->head > s->tail)
@@ -379,9 +385,14 @@ static bool pop_oldest(const struct locked_shard *h, struct eviction *e)
     if (size >= sizeof(*r)) {
         const bool valid = r->live && (r->expires_ns == 0 || r->expires_ns > e->now_ns);
         size = r->size;
-        keep = valid && should_reinsert(h, e, r);
-        if (keep && r->value_len > SLICE && keep_in_place(h, r))
+        const bool is_spared = valid && is_protected(h, e, r);
+        keep = is_spared || (valid && r->was_read && e->chances-- > 0);
+        e->spared += is_spared ? size : 0;
+        /* Protected records that stay in place could leave no gap that is large enough. */
+        const bool must_move = is_spared && gap_before_tail(s) >= size;
+        if (keep && !must_move && r->value_len > SLICE && keep_in_place(h, r))
             return false;
+        e->moved += is_spared ? size : 0;
         if (keep)
             memcpy(h->spare, r, size);
         else if (valid)

@@ -7,7 +7,7 @@
  * bytes until the tail passes it.
  *
  * The hash of a key carries its owner tag (base/hash_owner.h). A namespace that uses more than a
- * sixteenth of a shard does not evict the records of one that uses less.
+ * sixteenth of a shard does not evict the records of one that uses less than it does.
  *
  * Each shard has a robust mutex. If its holder is killed, the next locker empties the shard, so
  * partial writes are never visible. If the holder is stopped, other processes wait LOCK_WAIT_MS and

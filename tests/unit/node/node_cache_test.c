@@ -388,6 +388,75 @@ static void test_delete_owner(void **state)
     assert_int_equal(stats().entries, 0);
 }
 
+enum { RING = 4 * 1024 * 1024, VICTIM = 1, FLOODER = 2 };
+
+static int setup_default_size(void **state)
+{
+    (void)state;
+    return setup_bytes((uint64_t)16 * RING);
+}
+
+/* All of these hashes select the first shard. */
+static uint64_t hash_of_owner(uint64_t owner, uint64_t n)
+{
+    return owner << HASH_OWNER_SHIFT | n;
+}
+
+static void set_owned(uint64_t owner, uint64_t n, size_t size)
+{
+    static char value[RING / 4];
+    assert_int_equal(
+        node_cache_set(&cache, hash_of_owner(owner, n), STR("k"), (struct str){value, size}, 0),
+        NODE_CACHE_OK);
+}
+
+/* The victim's values are spread over the ring. The flooder fills it four times, with `keys` keys. */
+static void assert_survives(size_t count, size_t size, size_t flood_size, uint64_t keys)
+{
+    uint64_t writes = 0;
+    for (size_t i = 0; i < count; i++) {
+        set_owned(VICTIM, i, size);
+        for (size_t n = size; n < RING / count; n += flood_size)
+            set_owned(FLOODER, writes++ % keys, flood_size);
+    }
+    for (size_t n = 0; n < (size_t)4 * RING; n += flood_size)
+        set_owned(FLOODER, writes++ % keys, flood_size);
+    for (size_t i = 0; i < count; i++) {
+        struct node_cache_item item = {.hash = hash_of_owner(VICTIM, i), .key = STR("k")};
+        assert_int_equal(node_cache_peek(&cache, &item, 0, 0, NULL), NODE_CACHE_OK);
+    }
+    node_cache_delete_owner(&cache, VICTIM);
+    node_cache_delete_owner(&cache, FLOODER);
+}
+
+static void test_flood_spares_large_values(void **state)
+{
+    (void)state;
+    assert_survives(1, 1000000, 1000, UINT64_MAX);
+    assert_survives(1, 1000000, 1000000, UINT64_MAX);
+    assert_survives(4, 300000, 100000, UINT64_MAX);
+}
+
+static void test_large_writes_spare_scattered_values(void **state)
+{
+    enum { COUNT = 10, SIZE = 20000, FILL = 380000 };
+    (void)state;
+    for (uint64_t i = 0; i < COUNT; i++) {
+        set_owned(VICTIM, i, SIZE);
+        set_owned(FLOODER, i, FILL);
+    }
+    set_owned(FLOODER, COUNT, 1000000);
+    node_cache_delete_owner(&cache, FLOODER);
+    assert_int_equal(stats().entries, COUNT);
+}
+
+static void test_replacing_a_value_spares_others(void **state)
+{
+    (void)state;
+    assert_survives(10, 1000, 1000, 1);
+    assert_survives(1, 1000000, 100000, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -403,6 +472,12 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_read_is_never_torn, setup, teardown),
         cmocka_unit_test_setup_teardown(test_many_shards, setup_shards, teardown),
         cmocka_unit_test_setup_teardown(test_delete_owner, setup_shards, teardown),
+        cmocka_unit_test_setup_teardown(test_flood_spares_large_values, setup_default_size,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_large_writes_spare_scattered_values,
+                                        setup_default_size, teardown),
+        cmocka_unit_test_setup_teardown(test_replacing_a_value_spares_others, setup_default_size,
+                                        teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
