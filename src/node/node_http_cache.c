@@ -5,13 +5,17 @@
 #include "base/hash_owner.h"
 
 /* Each namespace uses one partition, so that its invalidations spare those in the others. */
-enum { PARTITIONS = 64, GENERATIONS = 16384 };
+enum { PARTITIONS = 64, GENERATIONS = 16384, ROUTE_GENERATIONS = 1024 };
 
 static const size_t table_size = sizeof(_Atomic uint32_t) * PARTITIONS * GENERATIONS;
 
-static size_t index_of(uint64_t key)
+/* Routes have the first slots of a partition. Clients invalidate URLs, and must not reach those. */
+static size_t index_of(enum node_http_cache_scope scope, uint64_t key)
 {
-    return (size_t)(hash_owner_of(key) % PARTITIONS) * GENERATIONS + key % GENERATIONS;
+    const size_t slot = scope == NODE_HTTP_CACHE_ROUTE
+                            ? key % ROUTE_GENERATIONS
+                            : ROUTE_GENERATIONS + key % (GENERATIONS - ROUTE_GENERATIONS);
+    return (size_t)(hash_owner_of(key) % PARTITIONS) * GENERATIONS + slot;
 }
 
 size_t node_http_cache_size(uint64_t bytes)
@@ -35,12 +39,14 @@ void node_http_cache_detach(struct node_http_cache *a)
     node_cache_detach(&a->cache);
 }
 
-uint32_t node_http_cache_generation(const struct node_http_cache *a, uint64_t key)
+uint32_t node_http_cache_generation(const struct node_http_cache *a,
+                                    enum node_http_cache_scope scope, uint64_t key)
 {
-    return atomic_load(&a->generations[index_of(key)]);
+    return atomic_load(&a->generations[index_of(scope, key)]);
 }
 
-void node_http_cache_invalidate(struct node_http_cache *a, uint64_t key)
+void node_http_cache_invalidate(struct node_http_cache *a, enum node_http_cache_scope scope,
+                                uint64_t key)
 {
-    (void)atomic_fetch_add(&a->generations[index_of(key)], 1);
+    (void)atomic_fetch_add(&a->generations[index_of(scope, key)], 1);
 }

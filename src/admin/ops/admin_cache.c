@@ -13,7 +13,7 @@
 
 static void invalidate(struct node_segment *node, struct str ns, struct str route)
 {
-    node_http_cache_invalidate(node_segment_http_cache(node),
+    node_http_cache_invalidate(node_segment_http_cache(node), NODE_HTTP_CACHE_ROUTE,
                                node_segment_http_cache_key(node, ns, route));
 }
 

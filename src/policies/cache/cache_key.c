@@ -95,7 +95,7 @@ void cache_key_invalidate(struct proxy_request *r, struct str target)
     bool has_query = false;
     url_split_target(target, &raw, &query, &has_query);
     if (url_path_normalize(raw, flags, &r->down->arena, &path) == URL_PATH_OK)
-        node_http_cache_invalidate(cache, key_of_url(r, path, query));
+        node_http_cache_invalidate(cache, NODE_HTTP_CACHE_URL, key_of_url(r, path, query));
 }
 
 /* Returns the invalidation generation of the URL that the client requested, before any rewrite. */
@@ -106,7 +106,7 @@ static uint32_t generation_of_url(const struct proxy_request *r)
     bool has_query = false;
     url_split_target(r->down->request->target, &raw, &query, &has_query);
     return node_http_cache_generation(node_segment_http_cache(r->proxy->options.node),
-                                      key_of_url(r, r->path, query));
+                                      NODE_HTTP_CACHE_URL, key_of_url(r, r->path, query));
 }
 
 static bool put_query(const struct proxy_request *r, struct cache_key *key)
@@ -123,13 +123,16 @@ static bool put_url(const struct proxy_request *r, struct cache_key *key)
     const struct model_strings *urls = &r->service_model->urls;
     const uint64_t route_key =
         node_segment_http_cache_key(node, str_of(route->ns), str_of(route->name));
-    bool fits = put_number(key, node_http_cache_generation(cache, route_key)) &&
-                put_number(key, generation_of_url(r)) && put(key, str_of(route->ns)) &&
-                put(key, str_of(route->name)) &&
-                put(key, client_ip_secure(r) ? STR("https") : STR("http")) &&
-                put(key, r->down->request->authority) && put(key, client_ip_host(r)) &&
-                put(key, r->upstream_host) && put(key, r->path) && put(key, r->upstream_path) &&
-                put_query(r, key);
+    /* The empty part hides the entries of earlier releases, which read other generation slots. */
+    bool fits =
+        put(key, STR("")) &&
+        put_number(key, node_http_cache_generation(cache, NODE_HTTP_CACHE_ROUTE, route_key)) &&
+        put_number(key, generation_of_url(r)) && put(key, str_of(route->ns)) &&
+        put(key, str_of(route->name)) &&
+        put(key, client_ip_secure(r) ? STR("https") : STR("http")) &&
+        put(key, r->down->request->authority) && put(key, client_ip_host(r)) &&
+        put(key, r->upstream_host) && put(key, r->path) && put(key, r->upstream_path) &&
+        put_query(r, key);
     /* The upstream gets a listener's port in X-Forwarded-Port. */
     fits = fits && put_number(key, r->down->listener_port);
     /* Services with the same URLs may differ in their client certificate or server name. */

@@ -20,10 +20,16 @@ static void test_generations_and_claims(void **state)
     assert_int_equal(node_segment_create(&options, &fd, &s, &e), ERR_OK);
     struct node_http_cache *a = node_segment_http_cache(s);
     const uint64_t key = node_segment_http_cache_key(s, STR("default"), STR("r"));
-    const uint32_t before = node_http_cache_generation(a, key);
-    node_http_cache_invalidate(a, key);
-    assert_int_equal(node_http_cache_generation(a, key), before + 1);
-    assert_int_equal(node_http_cache_generation(a, key + 1), 0);
+    const uint32_t before = node_http_cache_generation(a, NODE_HTTP_CACHE_ROUTE, key);
+    node_http_cache_invalidate(a, NODE_HTTP_CACHE_ROUTE, key);
+    assert_int_equal(node_http_cache_generation(a, NODE_HTTP_CACHE_ROUTE, key), before + 1);
+    assert_int_equal(node_http_cache_generation(a, NODE_HTTP_CACHE_ROUTE, key + 1), 0);
+
+    /* Invalidating many URLs does not purge the route. */
+    for (uint64_t i = 0; i < 20000; i++)
+        node_http_cache_invalidate(a, NODE_HTTP_CACHE_URL, key ^ i);
+    assert_int_not_equal(node_http_cache_generation(a, NODE_HTTP_CACHE_URL, key), 0);
+    assert_int_equal(node_http_cache_generation(a, NODE_HTTP_CACHE_ROUTE, key), before + 1);
 
     /* The first add wins until its value expires. */
     const uint64_t now = now_mono_ns();

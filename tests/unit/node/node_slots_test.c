@@ -220,8 +220,9 @@ static void test_cache_invalidations(void **state)
     (void)state;
     struct node_http_cache *http_cache = node_segment_http_cache(node);
     for (int i = 0; i < 10 * FLOOD; i++)
-        node_http_cache_invalidate(http_cache, key_of("a", i));
-    assert_int_equal(node_http_cache_generation(http_cache, key_of("b", 0)), 0);
+        node_http_cache_invalidate(http_cache, NODE_HTTP_CACHE_URL, key_of("a", i));
+    assert_int_equal(node_http_cache_generation(http_cache, NODE_HTTP_CACHE_URL, key_of("b", 0)),
+                     0);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
