@@ -5,9 +5,12 @@
 
 declare function require(name: string): { default: unknown };
 
-export const assert = (): unknown => require("assert/");
+export const assert = (): unknown => {
+    comparisons(); // corrects the comparisons that assert uses
+    return require("assert/");
+};
 export const ciphers = (): unknown => require("./ciphers");
-export const comparisons = (): unknown => require("assert/build/internal/util/comparisons");
+export const comparisons = (): unknown => require("./comparisons").default;
 export const console = (): unknown => require("./console");
 export const diagnosticsChannel = (): unknown => require("./diagnostics_channel").default;
 export const http = (): unknown => require("./http/index");

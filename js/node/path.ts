@@ -5,8 +5,13 @@ import { stub } from "./unsupported";
 
 declare function require(name: string): object;
 
-export default Object.assign(require("path-browserify"), {
-    toNamespacedPath: (path: unknown) => path,
+const path = require("path-browserify") as { format: (parts: { ext?: string }) => string };
+const { format } = path;
+
+export default Object.assign(path, {
+    // Node.js adds the dot that an extension lacks.
+    format: (parts: { ext?: string }) => format(/^[^.]/.test(parts.ext ?? "") ? { ...parts, ext: `.${parts.ext}` } : parts),
+    toNamespacedPath: (same: unknown) => same,
     matchesGlob: failing("node:path.matchesGlob"),
     win32: stub("node:path.win32"),
 });

@@ -1,4 +1,4 @@
-// console's and util.format()'s formatting.
+// The formatting of console.
 
 import { describeStack } from "./errors";
 

@@ -19,8 +19,8 @@ interface Signal {
     removeEventListener(type: "abort", listener: () => void): void;
 }
 
-// Returns an async iterator of the arguments of each event. An "error" event or the signal ends it.
-function on(emitter: Emitter, name: unknown, { signal }: { signal?: Signal } = {}): AsyncIterable<unknown[]> {
+// Returns an async iterator of the arguments of each event. An "error" event, the signal or an event in `close` ends it.
+function on(emitter: Emitter, name: unknown, { signal, close = [] }: { signal?: Signal; close?: unknown[] } = {}): AsyncIterable<unknown[]> {
     signal?.throwIfAborted();
     let stop = (): void => undefined;
     const events = new (streams().ReadableStream)<unknown[]>({
@@ -31,12 +31,18 @@ function on(emitter: Emitter, name: unknown, { signal }: { signal?: Signal } = {
                 controller.error(error);
             };
             const abort = (): void => fail(signal?.reason);
+            const finish = (): void => {
+                stop();
+                controller.close();
+            };
             emitter.on(name, take);
+            for (const last of close) emitter.on(last, finish);
             if (name !== "error") emitter.on("error", fail);
             signal?.addEventListener("abort", abort);
             stop = () => {
                 emitter.off(name, take);
                 emitter.off("error", fail);
+                for (const last of close) emitter.off(last, finish);
                 signal?.removeEventListener("abort", abort);
             };
         },
@@ -78,11 +84,43 @@ function addAbortListener(signal: Signal, listener: Listener): object {
     return { [(Symbol as unknown as { dispose: symbol }).dispose]: listen(signal, "abort", listener) };
 }
 
-const EventEmitter = loadPackage("events") as { defaultMaxListeners: number; prototype: { emit: Listener } };
+interface Methods {
+    emit(name: unknown, ...args: unknown[]): boolean;
+    listenerCount(name: unknown, listener?: unknown): number;
+    listeners(name: unknown): unknown[];
+    rawListeners(name: unknown): ((...args: unknown[]) => unknown)[];
+}
+
+const Base = loadPackage("events") as { (this: object): void; defaultMaxListeners: number; prototype: Methods };
+const capturing = new WeakSet<object>();
+const captureRejectionSymbol = Symbol.for("nodejs.rejection");
+
+// The package's constructor takes no options.
+function EventEmitter(this: object, options?: { captureRejections?: boolean } | null): void {
+    Base.call(this);
+    if (options?.captureRejections === true || EventEmitter.captureRejections) capturing.add(this);
+}
+EventEmitter.captureRejections = false;
+Object.defineProperties(EventEmitter, { ...Object.getOwnPropertyDescriptors(Base), name: { value: "EventEmitter" } } as PropertyDescriptorMap);
+Base.prototype.constructor = EventEmitter;
+
+function emitCapturing(emitter: Methods, name: unknown, args: unknown[]): boolean {
+    const listeners = emitter.rawListeners(name);
+    const report = (error: unknown): void => {
+        const handler = (emitter as unknown as Record<symbol, Listener | undefined>)[captureRejectionSymbol];
+        if (handler !== undefined) handler.call(emitter, error, name, ...args);
+        else emitter.emit("error", error);
+    };
+    for (const listener of listeners) {
+        const result = listener.apply(emitter, args) as Partial<PromiseLike<unknown>> | undefined;
+        if (typeof result?.then === "function") result.then(undefined, report);
+    }
+    return listeners.length > 0;
+}
 
 // An EventTarget has no limit.
 function setMaxListeners(count: number, ...sources: { setMaxListeners?(count: number): void }[]): void {
-    if (sources.length === 0) EventEmitter.defaultMaxListeners = count;
+    if (sources.length === 0) Base.defaultMaxListeners = count;
     for (const source of sources) source.setMaxListeners?.(count);
 }
 
@@ -92,10 +130,23 @@ function getEventListeners(source: { listeners?(name: unknown): unknown[] }, nam
 }
 
 const errorMonitor = Symbol("events.errorMonitor");
-const { emit } = EventEmitter.prototype;
-EventEmitter.prototype.emit = function (this: unknown, ...args) {
-    if (args[0] === "error") emit.call(this, errorMonitor, ...args.slice(1));
-    return emit.apply(this, args);
+const { emit, listenerCount } = Base.prototype;
+Base.prototype.emit = function (this: Methods, name, ...args) {
+    if (name === "error") emit.call(this, errorMonitor, ...args);
+    else if (capturing.has(this)) return emitCapturing(this, name, args);
+    return emit.call(this, name, ...args);
+};
+Base.prototype.listenerCount = function (this: Methods, name, listener) {
+    return listener == null ? listenerCount.call(this, name) : this.listeners(name).filter((other) => other === listener).length;
 };
 
-export const eventsModule: object = Object.assign(EventEmitter, { addAbortListener, errorMonitor, getEventListeners, on, once, setMaxListeners });
+export const eventsModule: object = Object.assign(EventEmitter, {
+    EventEmitter,
+    addAbortListener,
+    captureRejectionSymbol,
+    errorMonitor,
+    getEventListeners,
+    on,
+    once,
+    setMaxListeners,
+});

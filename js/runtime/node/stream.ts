@@ -21,6 +21,7 @@ interface NodeWritable {
 interface StreamModule {
     Readable: { from(source: unknown, options: object): NodeReadable };
     Writable: new (options: object) => NodeWritable;
+    Duplex: object;
     promises: object;
 }
 
@@ -65,6 +66,11 @@ Object.assign(stream.Readable, {
     toWeb: readableToWeb,
 });
 Object.assign(stream.Writable, { fromWeb: writableFromWeb, toWeb: writableToWeb });
+
+for (const name of ["fromWeb", "toWeb"])
+    (stream.Duplex as Record<string, unknown>)[name] = (): never => {
+        throw Object.assign(new Error(`node:stream.Duplex.${name} is not supported in DGate modules`), { code: "ERR_NOT_SUPPORTED" });
+    };
 
 export const streamModule = stream;
 

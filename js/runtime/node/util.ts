@@ -1,6 +1,6 @@
-// node:util: the package util, with the formatting of console and the inspect() of Node.js.
+// node:util: the package util, with the format() and inspect() of Node.js.
 
-import { format } from "../format";
+import { format as formatAsConsole } from "../format";
 import { loadNode } from "./library";
 import { loadPackage } from "./packages";
 
@@ -24,10 +24,21 @@ const inspect = Object.assign(forward("inspect", "inspect"), { custom: Symbol.fo
 for (const name of ["colors", "defaultOptions", "styles"])
     Object.defineProperty(inspect, name, { get: () => loadNode<{ inspect: Record<string, unknown> }>("inspect").inspect[name] });
 
+const formatWithOptions = forward("inspect", "formatWithOptions");
+
+// The usual call has only strings and plain numbers. It need not load inspect().
+function format(...values: unknown[]): unknown {
+    const [first] = values;
+    if (values.length === 1 && typeof first === "string") return first;
+    const isPlain = values.every((value) => typeof value === "string" || (typeof value === "number" && !Object.is(value, -0)));
+    return isPlain && !/%[^sd]/.test(String(first)) ? formatAsConsole(...values) : formatWithOptions({}, ...values);
+}
+
 export const utilModule = {
     ...util,
+    types: { ...util.types, isPromise: (value: unknown) => value instanceof Promise }, // the package accepts any thenable
     format,
-    formatWithOptions: forward("inspect", "formatWithOptions"),
+    formatWithOptions,
     inspect,
     isDeepStrictEqual: forward("comparisons", "isDeepStrictEqual"),
     promisify: Object.assign(promisify, { custom: CUSTOM }),

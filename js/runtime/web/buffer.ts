@@ -122,6 +122,21 @@ methods.write = function (this: unknown, ...args: unknown[]): unknown {
     return text.length;
 };
 
+// Returns a Buffer over the memory of a typed array or DataView, and any other value as it is.
+export function asBuffer(value: unknown): unknown {
+    if (value instanceof (Buffer as unknown as new () => object) || !ArrayBuffer.isView(value)) return value;
+    return from.call(Buffer, value.buffer, value.byteOffset, value.byteLength);
+}
+
+// The package takes only a Buffer as their first argument, and Node.js any Uint8Array.
+for (const name of ["equals", "copy", "indexOf", "lastIndexOf"]) {
+    const prototype = Buffer.prototype as Record<string, Call>;
+    const method = prototype[name] as Call;
+    prototype[name] = function (this: unknown, other, a, b, c): unknown {
+        return method.call(this, asBuffer(other), a, b, c);
+    };
+}
+
 const { INSPECT_MAX_BYTES, kMaxLength, SlowBuffer } = original;
 export const bufferModule = {
     Buffer,

@@ -39,6 +39,7 @@ import path from "node:path";
 import querystring from "node:querystring";
 import { Readable } from "node:stream";
 import { buffer, json, text } from "node:stream/consumers";
+import { StringDecoder } from "node:string_decoder";
 import timers from "node:timers/promises";
 import url from "node:url";
 import util from "node:util";
@@ -66,6 +67,21 @@ const CASES = {
         emitter.on(events.errorMonitor, (error) => seen.push(error.name)).emit("error", new RangeError());
         return [await aborted, await failed, seen, emitter.listenerCount("a"), emitter.listenerCount("error"),
             await failureOf(once(emitter, "a", { signal: controller.signal })), (await once(AbortSignal.timeout(1), "abort").then(([e]) => [e, timers.setTimeout(1)]))[0].type];`,
+    'comparing URLs, keys and causes': `const makers = [(x) => new URL("http://" + x), (x) => crypto.createSecretKey(Buffer.from(x)), (cause) => new Error("e", { cause })];
+        const within = (value) => { const outer = { list: [new Map([[1, value]])] }; return Object.assign(outer, { outer }); };
+        return makers.flatMap((make) => ["a", "b"].map((x) => [util.isDeepStrictEqual(within(make("a")), within(make(x))), codeOf(() => assert.notDeepEqual(make("a"), make(x)))]));`,
+    'format, isPromise and path.format': `return [util.format("%s", { a: 1 }, new Map([[1, "x"]]), { secret: 1, [util.inspect.custom]: () => "hidden" }), util.format("%s %d", "a", 1, "b"), util.format("%%"),
+        util.format("%j %i", "a", "1px"), [{ then() {}, catch() {} }, (async () => 1)()].map(util.types.isPromise), ["b", ".b", ""].map((ext) => path.format({ name: "a", ext }))];`,
+    'a Uint8Array in place of a Buffer': `const decoder = new StringDecoder(), bytes = new Uint8Array([0, 0xe2, 0x82, 0xac, 65]), euro = Buffer.from("€"), target = new Uint8Array(4);
+        return [decoder.write(bytes.subarray(1, 3)), decoder.write(bytes.subarray(3)), decoder.end(bytes.subarray(4)), euro.equals(bytes.subarray(1, 4)),
+            euro.includes(bytes.subarray(2, 4)), euro.copy(target.subarray(1)), [...target]];`,
+    'options of events': `const emitter = new (class extends EventEmitter {})({ captureRejections: true }), reject = async (error) => { throw error; }, seen = [];
+        const values = events.on(emitter, "value", { close: ["end"] });
+        emitter.emit("value", 1); emitter.emit("end");
+        for await (const value of values) seen.push(value);
+        const count = emitter.once("a", reject).on("a", () => {}).listenerCount("a", reject), caught = once(emitter, "error");
+        emitter.emit("a", "why");
+        return [seen, count, await caught, emitter.listenerCount("a"), new Readable() instanceof EventEmitter, events === EventEmitter];`,
     'timer objects': `const seen = [], wait = () => timers.setTimeout(20);
         const again = setTimeout(() => seen.push("again"), 1), closed = setTimeout(() => seen.push("closed"), 1);
         clearTimeout(closed); closed.refresh();
