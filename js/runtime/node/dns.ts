@@ -13,12 +13,14 @@ interface Address {
 }
 
 type Options = { family?: number | string; all?: boolean } | number | undefined;
+type Start = (name: unknown, more?: never) => Promise<unknown>;
 type Callback = (error: unknown, ...results: unknown[]) => void;
 
 const UNSUPPORTED = [
     ...["resolveAny", "resolveCaa", "resolveCname", "resolveMx", "resolveNaptr", "resolveNs", "resolvePtr", "resolveSoa", "resolveSrv", "resolveTxt"],
-    ...["reverse", "lookupService", "getServers", "setServers", "Resolver"],
+    ...["reverse", "lookupService", "getServers", "setServers"],
 ];
+const ERRORS = ["NODATA", "NOTFOUND", "NOTIMP", "SERVFAIL", "CONNREFUSED", "REFUSED", "TIMEOUT", "CANCELLED"];
 
 function unsupported(name: string): never {
     throw codedError("ERR_METHOD_NOT_IMPLEMENTED", `dns.${name} is not supported in modules`);
@@ -51,23 +53,57 @@ function addressesOf(background: Background, name: string, family: number): Prom
     });
 }
 
-export function makeDnsPromises(background: Background) {
-    const resolveFamily = (family: number) => (name: unknown) => addressesOf(background, String(name), family).then((all) => all.map((a) => a.address));
+const unsupportedFunctions = () => Object.fromEntries(UNSUPPORTED.map((name) => [name, () => unsupported(name)]));
+
+// The functions that dns and a Resolver share. watch sees each lookup.
+function resolveFunctions(background: Background, watch = (found: Promise<Address[]>) => found) {
+    const resolveFamily = (family: number) => (name: unknown) => watch(addressesOf(background, String(name), family)).then((all) => all.map((a) => a.address));
     return {
-        ...Object.fromEntries(UNSUPPORTED.map((name) => [name, () => unsupported(name)])),
-        lookup(name: unknown, options?: Options): Promise<Address | Address[] | undefined> {
-            const { family = 0, all = false } = typeof options === "number" ? { family: options } : (options ?? {});
-            return addressesOf(background, String(name), Number(String(family).replace("IPv", ""))).then((found) => (all ? found : found[0]));
-        },
         resolve4: resolveFamily(4),
         resolve6: resolveFamily(6),
         resolve: (name: unknown, type = "A") => (type === "A" || type === "AAAA" ? resolveFamily(type === "A" ? 4 : 6)(name) : unsupported(`resolve() of ${type} records`)),
     };
 }
 
+// adapt gives a function the style of node:dns or of node:dns/promises.
+function resolverClass(background: Background, adapt: (start: Start) => unknown) {
+    return class Resolver {
+        readonly #pending = new Set<(error: Error) => void>();
+
+        constructor() {
+            Object.assign(this, unsupportedFunctions());
+            for (const [name, start] of Object.entries(resolveFunctions(background, (found) => this.#watch(found)))) Object.assign(this, { [name]: adapt(start) });
+        }
+
+        #watch(found: Promise<Address[]>): Promise<Address[]> {
+            return new Promise((resolve, reject) => {
+                this.#pending.add(reject);
+                void found.then(resolve, reject).then(() => this.#pending.delete(reject));
+            });
+        }
+
+        cancel(): void {
+            for (const reject of this.#pending) reject(codedError("ECANCELLED", "the DNS query was cancelled"));
+        }
+    };
+}
+
+export function makeDnsPromises(background: Background) {
+    return {
+        ...unsupportedFunctions(),
+        ...resolveFunctions(background),
+        lookup(name: unknown, options?: Options): Promise<Address | Address[] | undefined> {
+            const { family = 0, all = false } = typeof options === "number" ? { family: options } : (options ?? {});
+            return addressesOf(background, String(name), Number(String(family).replace("IPv", ""))).then((found) => (all ? found : found[0]));
+        },
+        Resolver: resolverClass(background, (start) => start),
+        ...Object.fromEntries(ERRORS.map((name) => [name, `E${name}`])),
+    };
+}
+
 export function makeDns(background: Background): object {
     const promises = background.builtin(makeDnsPromises);
-    const withCallback = (start: (name: unknown, more?: never) => Promise<unknown>) => {
+    const withCallback = (start: Start) => {
         const call = (name: unknown, ...rest: unknown[]): void => {
             const done = rest.pop() as Callback;
             if (typeof done !== "function") throw codedError("ERR_INVALID_ARG_TYPE", "the last argument must be a callback", TypeError);
@@ -83,10 +119,9 @@ export function makeDns(background: Background): object {
         resolve: withCallback(promises.resolve),
         resolve4: withCallback(promises.resolve4),
         resolve6: withCallback(promises.resolve6),
+        Resolver: resolverClass(background, withCallback),
         ADDRCONFIG: 32,
         ALL: 16,
         V4MAPPED: 8,
-        NODATA: "ENODATA",
-        NOTFOUND: "ENOTFOUND",
     };
 }

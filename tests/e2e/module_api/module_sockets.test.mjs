@@ -112,6 +112,15 @@ const CASES = {
         await new Promise((done) => dns.lookup("localhost", { family: 4 }, (...args) => done(args))),
         await dns.promises.resolve4("localhost"),
     ]`,
+    resolver: `async () => {
+        const resolver = new dns.promises.Resolver(), cancelled = resolver.resolve4("localhost").catch((error) => error.code === dns.CANCELLED && error.code);
+        resolver.cancel();
+        return [
+            await cancelled,
+            await resolver.resolve4("localhost"),
+            await new Promise((done) => new dns.Resolver({ timeout: 1000 }).resolve4("localhost", (...args) => done(args))),
+        ];
+    }`,
     ownerless: '({ port }) => process.getBuiltinModule("net").connect(port, "127.0.0.1")',
     srv: '() => dns.resolveSrv("a.test", () => {})',
 };
@@ -225,6 +234,10 @@ test('cloudflare:sockets works plain, with TLS and with startTls()', async () =>
 
 test('node:dns looks up addresses', async () => {
     assert.deepEqual(await call('lookup'), [{ address: '127.0.0.1', family: 4 }, [null, '127.0.0.1', 4], ['127.0.0.1']]);
+});
+
+test('a Resolver looks up addresses, and cancels its pending queries', async () => {
+    assert.deepEqual(await call('resolver'), ['ECANCELLED', ['127.0.0.1'], [null, ['127.0.0.1']]]);
 });
 
 test('a trace shows the connections that the request opened', async () => {

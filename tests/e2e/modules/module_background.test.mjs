@@ -41,6 +41,8 @@ const CASES = {
     postNow: '({ url }) => new Promise((done) => setTimeout(() => done(void fetch(url).then(() => fired.push("posted")))))',
     forget: '() => { for (let i = 0; i < 90; i++) setTimeout(() => {}, 1e6); return "ok"; }',
     loop: '() => void setInterval(() => { for (;;); }, 200)',
+    // Sends a line, and never gets its result.
+    insert: '({ port }) => new Promise(() => net.connect(port, "127.0.0.1").write("insert"))',
     // The first version of the module leaves its function to the later ones.
     inherited: `({ port }) => textOf((globalThis.open ??= () => net.connect(port, "127.0.0.1"))().end("ping"))`,
     ticks: '() => state.ticks',
@@ -110,6 +112,15 @@ test('an endless loop in a timer ends the background, and the module starts over
     await until('the socket is closed', () => server.open.size === 0);
     await until('a new instance', async () => (await call('timers', 'fired')).length === 0);
     assert.equal((await call('timers', 'ask', { id: 'y' }))[0], 'y');
+});
+
+test('a request that may have written to a socket does not start over after a termination', async () => {
+    await deploy('writer', { background: true });
+    const earlier = server.accepted;
+    const waiting = gateway.proxy('/writer', { method: 'POST', body: JSON.stringify(['insert', { port: server.port }]) });
+    await until('its connection', () => server.accepted > earlier);
+    await call('writer', 'loop');
+    assert.deepEqual([(await waiting).json.code, server.accepted - earlier], ['module_reloaded', 1]);
 });
 
 test('timers that requests forget do not fail later requests', async () => {
