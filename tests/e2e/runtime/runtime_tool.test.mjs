@@ -852,7 +852,7 @@ test('check knows all modules that are built in', async () => {
         'plain.ts': made.replaceAll('$', ''),
         'node.ts': made.replaceAll('$', 'node:'),
         'wrong.ts': 'import { format } from "util";\nimport { log } from "console";\nexport const n: number = format("a");\nexport const s: string = log("a");',
-        'gone.ts': 'import { parse } from "url";\nexport const p = parse;',
+        'gone.ts': 'import { split } from "url";\nexport const p = split;',
     };
     const { stdout } = await runIn(files, 'check');
     assert.deepEqual(stdout.trim().split('\n').map((line) => line.split(': error')[0]).sort(), ['gone.ts:1:10', 'wrong.ts:3:14', 'wrong.ts:4:14'], stdout);
