@@ -1155,7 +1155,7 @@ declare module "dgate/pubsub" {
         id?: string | number;
     }
     export interface EventStreamOptions {
-        headers?: HeadersInit;
+        headers?: DGateHeadersInit;
         /** Milliseconds that a browser waits before it reconnects. */
         retry?: number;
         /** Events for this client alone, which precede the published ones. */

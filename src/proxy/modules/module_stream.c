@@ -25,7 +25,7 @@
 #include "proxy/modules/proxy_modules.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_policy.h"
-#include "script/script_events.h"
+#include "script/host/host_pubsub_events.h"
 
 static bool open_body(void *user, enum script_side side)
 {
@@ -138,7 +138,7 @@ static void write_chunk(void *user, struct str data)
     struct proxy_flow *f = &r->flow;
     if (r->step != PROXY_STREAM)
         return;
-    if (r->modules->websocket == NULL && r->run != NULL && script_events_are_open(r->run))
+    if (r->modules->websocket == NULL && r->run != NULL && host_pubsub_events_are_open(r->run))
         module_websocket_track_events(r);
     f->credit -= data.len < f->credit ? data.len : f->credit;
     proxy_grpc_send(r, data);

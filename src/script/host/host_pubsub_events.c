@@ -1,6 +1,8 @@
 /* Event stream bindings: eventStream() of dgate/pubsub. A stream that is the response body writes to
  * the client without JavaScript. One that a module reads feeds a host stream. Until one of the two
  * happens, its events wait. */
+#include "script/host/host_pubsub_events.h"
+
 #include <stdlib.h>
 
 #include "base/mem.h"
@@ -9,7 +11,6 @@
 #include "script/host/host_pubsub.h"
 #include "script/host/host_stream.h"
 #include "script/jsc/jsvalue.h"
-#include "script/script_events.h"
 #include "script/script_pending.h"
 #include "script/vm_entry.h"
 
@@ -146,7 +147,7 @@ static size_t count_streams(const struct script_run *r)
     return count;
 }
 
-bool script_events_are_open(const struct script_run *r)
+bool host_pubsub_events_are_open(const struct script_run *r)
 {
     return count_streams(r) > 0;
 }

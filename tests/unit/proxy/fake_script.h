@@ -6,8 +6,8 @@
 #include "base/mem.h"
 #include "base/now.h"
 #include "http/websocket_stats.h"
+#include "script/host/host_pubsub_events.h"
 #include "script/script_clock.h"
-#include "script/script_events.h"
 #include "script/script_reload.h"
 #include "testing.h"
 
@@ -360,7 +360,7 @@ void script_finish_begin(struct script_run *r, struct str outcome, void (*releas
     fail_msg("no fake program has a requestFinished function");
 }
 
-bool script_events_are_open(const struct script_run *r)
+bool host_pubsub_events_are_open(const struct script_run *r)
 {
     (void)r;
     return false;
