@@ -66,6 +66,7 @@ test('values that the old chart lacks have their defaults', { skip: !released &&
     cpSync(CHART, mixed, { recursive: true });
     cpSync(`${released}/values.yaml`, `${mixed}/values.yaml`);
     for (const values of ['', 'hostPort.enabled=true,autoscaling.enabled=true', 'kind=DaemonSet,service.nodePorts.https=30443,state.mode=managed,state.existingSecret=own']) {
-        assert.equal(await render(values, mixed), await render(values), values);
+        const all = ['resources.requests.memory=128Mi', values].filter(Boolean).join(); // the old chart has this value
+        assert.equal(await render(all, mixed), await render(all), values);
     }
 });
