@@ -16,6 +16,11 @@ test('workers follow the CPU request, unless the server can read a limit', async
     for (const [values, workers] of Object.entries(rows)) assert.equal(JSON.parse(/"workers": (.*)/.exec(await render(values))[1]), workers, values);
 });
 
+test('the default memory request fits a low limit', async () => {
+    for (const [limit, request] of Object.entries({ '200Mi': '128Mi', '0.2Gi': '128Mi', '256Mi': '256Mi', '1Gi': '256Mi' }))
+        assert.equal(JSON.parse(/resources: (\{.*)/.exec(await render(`resources.limits.memory=${limit}`))[1]).requests.memory, request, limit);
+});
+
 test('a bad value is an error that names it', async () => {
     const rows = {
         'kind=StatefulSet': /kind.*Deployment.*DaemonSet/,

@@ -17,6 +17,12 @@ state: { mode: none, external: {}, managed: { image: {}, persistence: { size: 8G
 {{- $_ := set $.Values $key $value -}}
 {{- end -}}
 {{- $_ := set .Values "resources" (.Values.resources | default dict) -}}
+{{- /* Earlier charts requested 128Mi, so a release may have a limit below today's default request. */ -}}
+{{- $limit := get (.Values.resources.limits | default dict) "memory" | toString -}}
+{{- $isLow := regexMatch "^((1[0-9]{2}|2[0-4][0-9]|25[0-5])Mi|(1[0-9]{2}|2[0-5][0-9]|26[0-8])M|0[.](1[0-9]*|2|2[0-4][0-9]*)Gi?)$" $limit -}}
+{{- if and $isLow (eq (get (.Values.resources.requests | default dict) "memory" | toString) "256Mi") -}}
+{{- $_ := set .Values.resources.requests "memory" "128Mi" -}}
+{{- end -}}
 {{- include "dgate.checkPorts" .Values -}}
 {{- include "dgate.checkAutoscaling" .Values -}}
 {{- include "dgate.checkState" .Values -}}
