@@ -79,9 +79,10 @@ json_t *fields_respell(json_t *object, const char *const *names, const char *pat
 
 const struct fields_field *fields_private_key(enum model_kind kind)
 {
-    for (size_t i = 0; i < fields_of(kind).n; i++)
-        if (fields_of(kind).v[i].certificate != NULL)
-            return &fields_of(kind).v[i];
+    const struct fields_table table = fields_of(kind);
+    for (size_t i = 0; i < table.n; i++)
+        if (table.v[i].certificate != NULL)
+            return &table.v[i];
     return NULL;
 }
 
@@ -115,8 +116,9 @@ static bool has_name(const struct fields_field *f, struct str name, enum model_s
 static const struct fields_field *find(enum model_kind kind, struct str name,
                                        enum model_source source, bool exactly)
 {
-    for (size_t i = 0; i < fields_of(kind).n; i++) {
-        const struct fields_field *f = &fields_of(kind).v[i];
+    const struct fields_table table = fields_of(kind);
+    for (size_t i = 0; i < table.n; i++) {
+        const struct fields_field *f = &table.v[i];
         if (f->output == FIELDS_INTERNAL && source != MODEL_FROM_STORE)
             continue;
         if ((f->flags & FIELDS_CONFIG_ONLY) != 0 && source != MODEL_FROM_CONFIG)

@@ -83,14 +83,15 @@ static void check_http3(const struct config *c, struct report *r)
 {
     if (!c->proxy.enable_http3)
         return;
-    if (c->proxy.proxy_protocol == CONFIG_PROXY_PROTOCOL_ON)
+    if (c->proxy.proxy_protocol == CONFIG_PROXY_PROTOCOL_ON) {
         report_problem(r, "proxy.enable_http3",
                        "cannot be combined with proxy.proxy_protocol, because UDP carries no PROXY "
                        "header: remove one");
-    else if (!version_has_http3())
+    } else if (!version_has_http3()) {
         report_problem(r, "proxy.enable_http3",
                        "this build has no HTTP/3, which needs OpenSSL 3.5, ngtcp2 and nghttp3 "
                        "(Debian 13): use the tarball, the npm package or the image");
+    }
 }
 
 /* text is the file's, and tree its parsed form or NULL. */
