@@ -18,7 +18,7 @@ enum { DESTINATION_HOST_MAX = 253, DESTINATION_RULE_MAX = 600 };
 struct destination {
     struct str host; /* as the module wrote it: a name, or an address without brackets */
     uint16_t port;   /* 0: any, for a lookup of the name */
-    /* What host resolved to. NULL: unknown as yet, so that every range may contain it. */
+    /* The resolved address. NULL: not resolved yet, so every range may contain it. */
     const struct ip_address *address;
 };
 
