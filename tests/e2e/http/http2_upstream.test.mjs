@@ -11,6 +11,7 @@ import { octets } from '../lib/body_ways.mjs';
 import { TestCa } from '../lib/certificates.mjs';
 import { request, until, withGateway } from '../lib/gateway.mjs';
 import { Raw } from '../lib/raw.mjs';
+import { stoppable } from '../lib/stoppable.mjs';
 
 const ca = new TestCa();
 const local = ca.issue(['localhost', '127.0.0.1']);
@@ -365,22 +366,14 @@ test('an https upstream selects the protocol by ALPN if the service or the call 
     };
     const tls = { cert: local.cert, key: local.key };
     const listen = async (server, port = 0) => {
-        server.open = new Set();
+        server.stop = stoppable(server);
         server.count = 0;
-        server.on('secureConnection', (socket) => {
-            server.count++;
-            if (socket.alpnProtocol !== 'h2') server.open.add(socket);
-        });
-        server.on('session', (session) => server.open.add(session));
+        server.on('secureConnection', () => server.count++);
         server.on('upgrade', (req, socket) => socket.end('HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\nhello'));
         server.on('sessionError', () => {});
         await new Promise((done) => server.listen(port, '127.0.0.1', done));
         return server;
     };
-    const end = (server) => new Promise((done) => {
-        server.close(done);
-        for (const one of server.open) one.destroy();
-    });
     let both = await listen(http2.createSecureServer({ ...tls, allowHTTP1: true }, respond));
     const old = await listen(https.createServer(tls, respond));
     const { port } = both.address();
@@ -407,7 +400,7 @@ test('an https upstream selects the protocol by ALPN if the service or the call 
             client.close();
 
             // The same upstream without HTTP/2, and with it again.
-            await end(both);
+            await both.stop();
             both = await listen(https.createServer(tls, respond), port);
             assert.equal(await protocol(), '1.1');
 
@@ -418,7 +411,7 @@ test('an https upstream selects the protocol by ALPN if the service or the call 
             await gateway.logged(/127\.0\.0\.1:1: Connection refused/);
         }, trusted);
     } finally {
-        await Promise.all([end(both), end(old)]);
+        await Promise.all([both.stop(), old.stop()]);
     }
 });
 

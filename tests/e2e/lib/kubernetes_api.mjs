@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { TestCa } from './certificates.mjs';
 import { freePort, until } from './gateway.mjs';
+import { stoppable } from './stoppable.mjs';
 
 const PATH = /^\/(?:api|apis\/([^/]+))\/([^/]+)(?:\/namespaces\/([^/]+)(?=\/))?\/([^/]+)(?:\/([^/]+))?(\/status)?$/;
 const GROUP_PATH = /^\/apis\/([^/]+)$/;
@@ -55,6 +56,7 @@ export class MockApiServer {
     #version = 1;
     #oldest = 0;
     #addresses = 0;
+    #stop;
 
     async start() {
         if (this.port === undefined) {
@@ -69,15 +71,14 @@ export class MockApiServer {
         }
         this.server = https.createServer(this.tls, (request, response) => this.#receive(request, response));
         this.server.keepAliveTimeout = 0;
+        this.#stop = stoppable(this.server);
         await new Promise((done) => this.server.listen(this.port, '127.0.0.1', done));
         return this;
     }
 
     // The objects stay for the next start().
-    async stop() {
-        const closed = new Promise((done) => this.server.close(done));
-        this.server.closeAllConnections();
-        await closed;
+    stop() {
+        return this.#stop();
     }
 
     async remove() {

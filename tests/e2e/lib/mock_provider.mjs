@@ -4,6 +4,7 @@ import { sign } from 'node:crypto';
 import http from 'node:http';
 import https from 'node:https';
 import { keyPair } from './key_pair.mjs';
+import { stoppable } from './stoppable.mjs';
 
 const pair = keyPair('ec', { namedCurve: 'P-256' });
 export const JWK = { ...pair.publicKey.export({ format: 'jwk' }), kid: 'one' };
@@ -60,14 +61,10 @@ export class MockProvider {
             res.writeHead(status, headers).end(typeof body === 'string' || Buffer.isBuffer(body) ? body : JSON.stringify(body));
         };
         this.server = tls ? https.createServer(tls, serve) : http.createServer(serve);
+        this.stop = stoppable(this.server);
         await new Promise((done) => this.server.listen(0, host, done));
         this.url = `${tls ? 'https' : 'http'}://${host}:${this.server.address().port}`;
         return this;
-    }
-
-    stop() {
-        this.server.closeAllConnections();
-        return new Promise((done) => this.server.close(done));
     }
 }
 
