@@ -58,3 +58,27 @@ test('a DaemonSet serves on host ports and fixed node ports, and its rollout end
     assert.notEqual(next.metadata.name, old.metadata.name);
     await served(NODE_ADDRESS);
 });
+
+test('with client-side apply, no change of http3 takes the HTTPS port', async () => {
+    const change = (values, ...options) => deploy(`replicas=0,hostPort.enabled=true,${values}`, { options: ['--server-side=false', ...options] });
+    const expectPorts = async (...expected) => {
+        const { spec } = await call('GET', `${corePath('dgate')}/services/dgate`);
+        const [container] = (await call('GET', `${deploymentPath('dgate')}/dgate`)).spec.template.spec.containers;
+        for (const ports of [spec.ports, container.ports])
+            assert.deepEqual(ports.filter(({ port, hostPort }) => (port ?? hostPort) === 443).map(({ name, protocol }) => `${name} ${protocol}`), expected);
+    };
+    await uninstall();
+    await change('http3=false');
+    await change('http3=true');
+    await expectPorts('https TCP');
+    await change('http3=true', '--force-replace');
+    await expectPorts('https TCP', 'http3 UDP');
+    await assert.rejects(change('http3=false'), /would remove the HTTPS port/);
+    await change('http3=true,config.proxy.enable_http3=false');
+    await expectPorts('https TCP', 'http3 UDP');
+    await change('http3=false', '--force-replace');
+    await expectPorts('https TCP');
+    await uninstall();
+    for (const isOn of [true, false]) await deploy(`replicas=0,hostPort.enabled=true,http3=${isOn}`);
+    await expectPorts('https TCP');
+});

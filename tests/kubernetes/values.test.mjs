@@ -17,7 +17,7 @@ test('workers follow the CPU request, unless the server can read a limit', async
 });
 
 test('the default memory request fits a low limit', async () => {
-    for (const [limit, request] of Object.entries({ '200Mi': '128Mi', '0.2Gi': '128Mi', '256Mi': '256Mi', '1Gi': '256Mi' }))
+    for (const [limit, request] of Object.entries({ '200Mi': '128Mi', '0.2Gi': '128Mi', '192.5Mi': '128Mi', '204800Ki': '128Mi', 200000000: '128Mi', '268M': '128Mi', '1Ti': '256Mi', '256Mi': '256Mi', '1Gi': '256Mi' }))
         assert.equal(JSON.parse(/resources: (\{.*)/.exec(await render(`resources.limits.memory=${limit}`))[1]).requests.memory, request, limit);
 });
 

@@ -65,6 +65,7 @@ spec:
       ports:
         {{- range $name := list "http" "https" }}
         - name: {{ $name }}
+          protocol: TCP
           containerPort: {{ get $config.kubernetes (printf "ingress_%s_port" $name) }}
           {{- if and $.Values.hostPort.enabled (not $isVoter) }}
           hostPort: {{ get $.Values.hostPort.ports $name }}

@@ -19,7 +19,9 @@ state: { mode: none, external: {}, managed: { image: {}, persistence: { size: 8G
 {{- $_ := set .Values "resources" (.Values.resources | default dict) -}}
 {{- /* Earlier charts requested 128Mi, so a release may have a limit below today's default request. */ -}}
 {{- $limit := get (.Values.resources.limits | default dict) "memory" | toString -}}
-{{- $isLow := regexMatch "^((1[0-9]{2}|2[0-4][0-9]|25[0-5])Mi|(1[0-9]{2}|2[0-5][0-9]|26[0-8])M|0[.](1[0-9]*|2|2[0-4][0-9]*)Gi?)$" $limit -}}
+{{- $unit := regexFind "[kKMG]i?$" $limit -}}
+{{- $bytes := mulf (trimSuffix $unit $limit) (get (dict "k" 1e3 "M" 1e6 "G" 1e9 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824) $unit | default 1) -}}
+{{- $isLow := and (gt $bytes 0.0) (lt $bytes 268435456.0) -}}
 {{- if and $isLow (eq (get (.Values.resources.requests | default dict) "memory" | toString) "256Mi") -}}
 {{- $_ := set .Values.resources.requests "memory" "128Mi" -}}
 {{- end -}}
@@ -48,6 +50,24 @@ state: { mode: none, external: {}, managed: { image: {}, persistence: { size: 8G
 {{- $surge := dig "rollingUpdate" "maxSurge" 0 (.updateStrategy | default dict) | toString -}}
 {{- if and .hostPort.enabled (eq .kind "DaemonSet") (not (has $surge (list "0" "0%"))) -}}
 {{- fail "updateStrategy.rollingUpdate.maxSurge must be 0 for a DaemonSet with hostPort: the new pod would wait forever for the old pod's ports" -}}
+{{- end -}}
+{{- end -}}
+
+{{/*
+Client-side apply knows a port only by its number, so it deletes the HTTPS port with the UDP port. A chart cannot see Helm's flags.
+It therefore stops the upgrade that turns HTTP/3 off and removes the ports at once, and names the safe way.
+*/}}
+{{- define "dgate.checkHttp3Removal" -}}
+{{- if and .Values.ingress.enabled (not .Values.http3) (not (include "dgate.config" . | fromJson).proxy.enable_http3) -}}
+{{- $name := include "dgate.name" . -}}
+{{- $live := lookup "v1" "ConfigMap" .Release.Namespace $name -}}
+{{- $isServerSide := false -}}
+{{- range dig "metadata" "managedFields" list $live -}}
+{{- $isServerSide = or $isServerSide (eq .operation "Apply") -}}
+{{- end -}}
+{{- if and (not $isServerSide) (dig "data" "config.json" "{}" $live | fromJson | dig "proxy" "enable_http3" false) -}}
+{{- fail "http3: this release uses client-side apply, which would remove the HTTPS port with the UDP port. First keep http3=true and set config.proxy.enable_http3=false. Then set http3=false with --force in Helm 3, or --force-replace in Helm 4" -}}
+{{- end -}}
 {{- end -}}
 {{- end -}}
 

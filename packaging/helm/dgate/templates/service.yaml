@@ -2,6 +2,7 @@
 {{- /* It exists without Ingresses, too: the leader copies its EndpointSlices for the Gateways. */ -}}
 {{- $service := .Values.service -}}
 {{- $type := ternary $service.type "ClusterIP" .Values.ingress.enabled -}}
+{{- include "dgate.checkHttp3Removal" . -}}
 apiVersion: v1
 kind: Service
 metadata:
@@ -30,6 +31,8 @@ spec:
   ports:
     {{- range $name, $port := dict "http" 80 "https" 443 }}
     - name: {{ $name }}
+      {{- /* Without it, client-side apply turns this port into UDP when http3 adds the same number. */}}
+      protocol: TCP
       port: {{ $port }}
       targetPort: {{ $name }}
       {{- with get $service.nodePorts $name }}
