@@ -258,7 +258,7 @@ static void imply(json_t *tree, struct config *c, struct report *r)
         const char *value;
     } implied[] = {
         {"storage.type", c->storage != CONFIG_STORAGE_MEMORY, "memory"},
-        {"admin.read_only", !c->admin.read_only, "true"},
+        {"admin.read_only", !c->admin.read_only && !kubernetes_keys_shares_state(c), "true"},
         {"limits.history_bytes", c->limits.history_bytes != 0, "0"},
     };
     for (size_t i = 0; i < ARRAY_LEN(implied); i++) {

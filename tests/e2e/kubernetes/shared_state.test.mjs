@@ -22,7 +22,8 @@ let etcd;
 let endpoints;
 let pods = [];
 
-const config = () => ({ cluster: { enabled: true, endpoints }, storage: { encryption_key: key.text } });
+// Only shared state allows read_only: false.
+const config = () => ({ cluster: { enabled: true, endpoints }, storage: { encryption_key: key.text }, admin: { read_only: false } });
 const askAll = (name, path) => Promise.all(pods.map((pod) => cluster.ask(name, pod, path)));
 const allRespond = (name, path, expected) => until(`all pods respond ${expected} to ${name}.test${path}`, async () => (await askAll(name, path)).every((each) => each === expected), 30000);
 const login = (pod) => logIn({ proxy: (path, { headers }) => pod.gateway('login', path, headers) }, '/');
