@@ -6,7 +6,7 @@
 #include <jansson.h>
 
 /* Returns a new array of {message, ingresses}: each difference that concerns an Ingress among the
- * objects, and the number of those. */
-json_t *differences_list(const json_t *objects);
+ * objects, and the number of those. maps is the result of config_map_translate(). */
+json_t *differences_list(const json_t *objects, const json_t *maps);
 
 #endif

@@ -118,7 +118,7 @@ enum exit_status ingress_report_print(const struct global_options *g, const json
     json_t *maps = config_map_translate(objects);
     kube_json_set(report, "globalGuards", global_guards(maps));
     kube_json_set(report, "configMaps", maps);
-    kube_json_set(report, "differences", differences_list(objects));
+    kube_json_set(report, "differences", differences_list(objects, maps));
     const bool fails =
         counts[BROKEN] > 0 || json_array_size(json_object_get(report, "globalGuards")) > 0;
     enum exit_status status = fails ? EXIT_STATUS_FAILED : EXIT_STATUS_OK;

@@ -45,25 +45,26 @@ static const char *secret_for(struct kube_run *t, const json_t *object, const ch
     return found;
 }
 
-/* ingress-nginx uses the default certificate instead. */
-static void check_names(struct kube_run *t, const json_t *entry, const json_t *hosts)
+/* ingress-nginx uses the default certificate instead. An entry may list the host by a wildcard. */
+static void check_name(struct kube_run *t, const json_t *object, const char *host)
 {
-    const char *secret = kube_json_text(entry, "secretName");
-    const json_t *names = kube_tls_key_pair_names(t, kube_run_key(t).ns, secret);
-    kube_json_each (item, kube_json_at(entry, "hosts")) {
-        const char *host = kube_json_text(item, "");
-        if (json_object_get(hosts, host) == NULL || has_name_for(names, host))
-            continue;
-        kube_run_event(t, "CertificateMismatch",
-                       kube_run_format(t,
-                                       "Secret %s/%s: the certificate lacks the name %s; it is "
-                                       "used anyway, where ingress-nginx uses the default one",
-                                       kube_run_key(t).ns, secret, host));
-    }
+    const char *ns = kube_run_key(t).ns;
+    const char *secret = host[0] != '\0' ? secret_for(t, object, host) : NULL;
+    if (secret == NULL || secret[0] == '\0' || kube_tls_key_pair_error(t, ns, secret) != NULL ||
+        has_name_for(kube_tls_key_pair_names(t, ns, secret), host))
+        return;
+    kube_run_event(t, "CertificateMismatch",
+                   kube_run_format(t,
+                                   "Secret %s/%s: the certificate lacks the name %s; it is used "
+                                   "anyway, where ingress-nginx uses the default one",
+                                   ns, secret, host));
 }
 
-static void check_certificates(struct kube_run *t, const json_t *object, const json_t *hosts)
+static void check_certificates(struct kube_run *t, const json_t *object, json_t *hosts)
 {
+    const char *host = NULL;
+    json_t *facts = NULL;
+    json_object_foreach(hosts, host, facts) check_name(t, object, host);
     kube_json_each (entry, kube_json_at(object, "spec.tls")) {
         const char *secret = kube_json_text(entry, "secretName");
         if (secret[0] == '\0')
@@ -71,9 +72,7 @@ static void check_certificates(struct kube_run *t, const json_t *object, const j
         const char *error = kube_tls_key_pair_error(t, kube_run_key(t).ns, secret);
         if (json_object_size(hosts) == 1 && json_object_get(hosts, "") != NULL)
             error = "spec.tls needs a rule with a host";
-        if (error == NULL) {
-            check_names(t, entry, hosts);
-        } else {
+        if (error != NULL) {
             kube_run_event(t, "InvalidCertificate",
                            kube_run_format(t, "%s; the default certificate is used", error));
         }

@@ -85,14 +85,17 @@ static json_t *response_headers(const struct annotations *a)
     return headers;
 }
 
-/* No public CA certifies the name of a Service. */
+bool ingress_forward_auth_is_service(struct str host)
+{
+    return str_ends_nocase(host, STR(".svc")) || str_ends_nocase(host, STR(".svc.cluster.local"));
+}
+
 static bool verifies(struct annotations *a, const struct url *url)
 {
     const char *key = ANNOTATIONS_VERIFY_KEY;
     const json_t *given = json_object_get(kube_json_at(a->object, "metadata.annotations"), key);
     if (given == NULL)
-        return !str_ends_nocase(url->host, STR(".svc")) &&
-               !str_ends_nocase(url->host, STR(".svc.cluster.local"));
+        return !ingress_forward_auth_is_service(url->host);
     if (!kube_json_is(given, "", "true") && !kube_json_is(given, "", "false"))
         annotations_close(a, key, "must be \"true\" or \"false\"");
     return !kube_json_is(given, "", "false");

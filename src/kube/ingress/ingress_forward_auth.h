@@ -15,6 +15,9 @@ void ingress_forward_auth_read(struct annotations *a);
 void ingress_forward_auth_add(struct annotations *a, const struct nginx_template_scope *scope,
                               json_t *policies);
 
+/* No public CA certifies the name of a Service, so its certificate is not verified by default. */
+bool ingress_forward_auth_is_service(struct str host);
+
 /* Returns the announced paths on that host, as a held array. */
 json_t *ingress_forward_auth_paths(struct kube_run *t, const char *host);
 

@@ -63,6 +63,17 @@ test('import names the intended differences that concern the file', async () => 
     assert.deepEqual(JSON.parse((await run('import -o json -', documents(map))).stdout).globalGuards, ['ConfigMap nginx/controller: ssl-protocols']);
 });
 
+test('import reads the values of annotations, and the ConfigMap, for the differences', async () => {
+    const { stdout } = await run('import -o json -', documents(
+        object('v1', 'ConfigMap', 'nginx/controller', { data: { 'proxy-body-size': '0', 'limit-req-status-code': '429' } }),
+        nginx('shop/a', { canary: 'false', 'use-regex': 'false', 'limit-rps': '0', 'auth-url': 'https://auth.svc.example.com/' }),
+        nginx('shop/b', { 'auth-url': 'https://auth.shop.svc:8443/' })));
+    const { differences, configMaps } = JSON.parse(stdout);
+    const countOf = (pattern) => differences.find(({ message }) => pattern.test(message))?.ingresses ?? 0;
+    assert.deepEqual([/canary/, /use-regex/, /429/, /1 MiB/, /trusted certificate/].map(countOf), [0, 0, 0, 0, 1]);
+    assert.equal(configMaps[0].keys[1].outcome, 'unneeded');
+});
+
 test('import names ssl-passthrough, unless the controller in the file enables it', async () => {
     const passing = nginx('shop/a', { 'ssl-passthrough': 'true' });
     const controller = object('apps/v1', 'Deployment', 'nginx/controller', { spec: { template: { spec: { containers: [{ args: ['--enable-ssl-passthrough'] }] } } } });

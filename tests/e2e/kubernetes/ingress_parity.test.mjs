@@ -193,6 +193,8 @@ test('a certificate that lacks its host is used, with an Event', async () => {
     assert.equal((await shown(cluster.httpsPort, 'a.b.tls.test')).subject.CN, '*.tls.test');
     assert.match((await event('mismatch', 'CertificateMismatch')).message, /^Secret shop\/tls: the certificate lacks the name a\.b\.tls\.test;/);
     assert.deepEqual(api.list('Event').filter((e) => e.reason === 'CertificateMismatch').map((e) => e.involvedObject.name), ['mismatch']);
+    await apply(ingress('shop/listed', 'a.c.tls.test', { '/': 'a' }, {}, withTls('*.c.tls.test')));
+    assert.match((await event('listed', 'CertificateMismatch')).message, /lacks the name a\.c\.tls\.test;/);
 });
 
 test('a path without the final slash of a prefix is redirected', async () => {
