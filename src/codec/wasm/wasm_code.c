@@ -6,6 +6,7 @@
  * after tick() has returned. */
 #include "codec/wasm/wasm_code.h"
 
+#include "codec/wasm/wasm_frame.h"
 #include "codec/wasm/wasm_instruction.h"
 #include "codec/wasm/wasm_opcodes.h"
 
@@ -29,6 +30,7 @@ struct block {
     bool is_metered;  /* a reachable loop */
     size_t weight_at; /* offset of its cost in the code */
     uint64_t cost_before;
+    struct wasm_frame_block frame;
 };
 
 struct function {
@@ -37,6 +39,7 @@ struct function {
     struct {
         VEC_OF(struct block);
     } blocks;
+    struct wasm_frame frame;
     uint32_t counter; /* index of the first added local; the second holds a length */
     size_t pending;   /* offset of the input that is not yet written */
     uint64_t cost;
@@ -78,18 +81,21 @@ static void call_hook(struct wasm_rewrite *w, struct buf *out, enum wasm_rewrite
 
 static void call_helper(struct wasm_rewrite *w, struct buf *out, enum wasm_rewrite_helper helper)
 {
-    const uint32_t first = w->imported_functions + WASM_HOOK_COUNT + (uint32_t)w->function_params.n;
+    const uint32_t first = (uint32_t)w->functions.n + WASM_HOOK_COUNT;
     put_indexed(w, out, OP_CALL, first + helper);
 }
 
-/* Expects the fuel and a cost on the stack. */
-static void put_fuel_check(struct wasm_rewrite *w, struct buf *out)
+/* Expects the fuel and a cost on the stack. The reserve of frame, which may be NULL, goes into the
+ * rare branch. */
+static void put_fuel_check(struct wasm_rewrite *w, struct buf *out, const struct wasm_frame *frame)
 {
     WASM_REWRITE_PUT(w, out, OP_I32_SUB);
     put_indexed(w, out, OP_GLOBAL_SET, w->globals);
     put_indexed(w, out, OP_GLOBAL_GET, w->globals);
     WASM_REWRITE_PUT(w, out, OP_I32_CONST, 0, OP_I32_LT_S, OP_IF, WASM_REWRITE_NO_RESULT);
     call_helper(w, out, WASM_HELPER_REFUEL);
+    if (frame != NULL)
+        wasm_frame_put_reserve(frame, w, out);
     WASM_REWRITE_PUT(w, out, OP_END);
 }
 
@@ -117,7 +123,7 @@ void wasm_code_put_helpers(struct wasm_rewrite *w, struct buf *out)
     WASM_REWRITE_PUT(w, &code, 0);
     put_indexed(w, &code, OP_GLOBAL_GET, w->globals);
     WASM_REWRITE_PUT(w, &code, OP_LOCAL_GET, 0, OP_I32_CONST, BULK_SHIFT, OP_I32_SHR_U);
-    put_fuel_check(w, &code);
+    put_fuel_check(w, &code, NULL);
     WASM_REWRITE_PUT(w, &code, OP_LOCAL_GET, 0, OP_END);
     wasm_rewrite_put_sized(w, out, buf_str(&code));
     buf_finish(&code);
@@ -245,21 +251,20 @@ static void read_instruction(struct function *f)
     if (f->dead_depth == f->blocks.n &&
         (ends || i.op == OP_ELSE || i.op == OP_CATCH || i.op == OP_CATCH_ALL))
         f->dead_depth = 0;
-    const bool is_dead = f->dead_depth > 0;
-    if (is_dead)
+    if (wasm_instruction_begins_block(&i))
+        vec_push(&f->blocks, (struct block){0});
+    struct block *b = &f->blocks.v[f->blocks.n - 1];
+    if (f->dead_depth > 0) {
         f->pending = f->w->at;
-    else
+    } else {
         meter(f, &i);
-    if (ends) {
-        const struct block *b = &f->blocks.v[--f->blocks.n];
-        if (b->is_metered)
-            end_loop(f, b);
-    } else if ((i.op >= OP_BLOCK && i.op <= OP_IF) || i.op == OP_TRY || i.op == OP_TRY_TABLE) {
-        struct block b = {0};
-        if (i.op == OP_LOOP && !is_dead)
-            begin_loop(f, &b);
-        vec_push(&f->blocks, b);
+        if (i.op == OP_LOOP)
+            begin_loop(f, b);
+        wasm_frame_count(&f->frame, f->w, &i, &b->frame);
     }
+    if (ends && b->is_metered)
+        end_loop(f, b);
+    f->blocks.n -= ends;
 }
 
 /* Returns the declarations, without their number. */
@@ -292,7 +297,7 @@ static void put_function(const struct function *f, struct buf *out, uint32_t gro
     if (f->has_calls || cost > LEAF_MAX) {
         put_indexed(w, &head, OP_GLOBAL_GET, w->globals);
         put_constant(w, &head, at_most(cost, FUEL + 1));
-        put_fuel_check(w, &head);
+        put_fuel_check(w, &head, f->loop_cost > 0 ? &f->frame : NULL);
     }
     wasm_rewrite_put_u32(w, out, (uint32_t)(head.len + f->code.len));
     wasm_rewrite_put(w, out, buf_str(&head));
@@ -300,15 +305,15 @@ static void put_function(const struct function *f, struct buf *out, uint32_t gro
     buf_finish(&head);
 }
 
-void wasm_code_function(struct wasm_rewrite *w, struct buf *out, uint32_t params)
+void wasm_code_function(struct wasm_rewrite *w, struct buf *out, struct wasm_rewrite_type type)
 {
-    struct function f = {.w = w, .counter = params};
+    struct function f = {.w = w, .counter = type.params};
     buf_init(&f.code, out->max);
     const size_t outer = wasm_rewrite_enter(w);
     const uint32_t groups = wasm_rewrite_u32(w);
     const struct str locals = read_locals(&f, groups);
     f.pending = w->at;
-    vec_push(&f.blocks, (struct block){0});
+    vec_push(&f.blocks, (struct block){.frame.type.results = type.results});
     while (f.blocks.n > 0 && wasm_rewrite_ok(w))
         read_instruction(&f);
     flush(&f, w->at);

@@ -7,15 +7,16 @@
 enum { I32_BYTES = 5, I64_BYTES = 10, V128_SIZE = 16, SIGN = 0x40, MORE = 0x80 };
 enum { ALIGNMENT_MAX = 4, CATCH_KINDS = 4, CATCH_KINDS_WITH_TAG = 2 };
 
-static void read_block_type(struct wasm_rewrite *w)
+static void read_block_type(struct wasm_rewrite *w, struct wasm_instruction *i)
 {
     const uint8_t first = w->at < w->end ? (uint8_t)w->in.p[w->at] : 0;
     if (first == WASM_REWRITE_NO_RESULT) {
         (void)wasm_rewrite_byte(w);
     } else if ((first & (MORE | SIGN)) == SIGN) {
         wasm_rewrite_value_type(w);
+        i->type.results = 1;
     } else {
-        (void)wasm_rewrite_index(w, w->type_params.n, "type");
+        i->type = wasm_rewrite_type(w);
         if ((w->in.p[w->at - 1] & SIGN) != 0)
             wasm_rewrite_fail(w, "a block has a negative type index");
     }
@@ -114,10 +115,10 @@ static bool read_control(struct wasm_rewrite *w, struct wasm_instruction *i)
     case OP_LOOP:
     case OP_IF:
     case OP_TRY:
-        read_block_type(w);
+        read_block_type(w, i);
         return true;
     case OP_TRY_TABLE:
-        read_block_type(w);
+        read_block_type(w, i);
         read_catches(w);
         return true;
     case OP_CATCH:
@@ -134,11 +135,11 @@ static bool read_control(struct wasm_rewrite *w, struct wasm_instruction *i)
         return true;
     case OP_CALL:
     case OP_RETURN_CALL:
-        i->index = wasm_rewrite_function(w);
+        i->index = wasm_rewrite_function(w, &i->type);
         return true;
     case OP_CALL_INDIRECT:
     case OP_RETURN_CALL_INDIRECT:
-        (void)wasm_rewrite_index(w, w->type_params.n, "type");
+        i->type = wasm_rewrite_type(w);
         (void)wasm_rewrite_u32(w);
         return true;
     default:
@@ -197,7 +198,7 @@ static void read_other(struct wasm_rewrite *w, struct wasm_instruction *i, size_
         wasm_rewrite_reference_type(w);
         break;
     case OP_REF_FUNC:
-        i->index = wasm_rewrite_function(w);
+        i->index = wasm_rewrite_function(w, NULL);
         break;
     case OP_PREFIX_BULK:
         read_bulk(w, i);
@@ -219,6 +220,11 @@ struct wasm_instruction wasm_instruction_read(struct wasm_rewrite *w, size_t loc
     else if ((i.op < OP_FIRST_NUMERIC || i.op > OP_LAST_NUMERIC) && !read_control(w, &i))
         read_other(w, &i, locals);
     return i;
+}
+
+bool wasm_instruction_begins_block(const struct wasm_instruction *i)
+{
+    return (i->op >= OP_BLOCK && i->op <= OP_IF) || i->op == OP_TRY || i->op == OP_TRY_TABLE;
 }
 
 bool wasm_instruction_names_function(const struct wasm_instruction *i)

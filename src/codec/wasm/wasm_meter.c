@@ -69,7 +69,9 @@ static void read_tag(struct wasm_rewrite *w)
 {
     if (wasm_rewrite_byte(w) != 0)
         wasm_rewrite_fail(w, "only exception tags are supported");
-    (void)wasm_rewrite_index(w, w->type_params.n, "type");
+    const uint32_t params = wasm_rewrite_type(w).params;
+    if (params > w->max_tag_params)
+        w->max_tag_params = params;
 }
 
 /* Returns their number. */
@@ -95,7 +97,7 @@ static void rewrite_expression(struct meter *m)
 
 static void rewrite_function_index(struct meter *m)
 {
-    wasm_rewrite_put_u32(&m->w, &m->section, wasm_rewrite_function(&m->w));
+    wasm_rewrite_put_u32(&m->w, &m->section, wasm_rewrite_function(&m->w, NULL));
 }
 
 /* --- entries that stay as they are --- */
@@ -104,9 +106,15 @@ static void read_type_entry(struct meter *m)
 {
     if (wasm_rewrite_byte(&m->w) != FUNCTION_TYPE)
         wasm_rewrite_fail(&m->w, "garbage collection is not supported");
-    const uint32_t params = read_value_types(&m->w);
-    vec_push(&m->w.type_params, params);
-    (void)read_value_types(&m->w);
+    struct wasm_rewrite_type type = {.params = read_value_types(&m->w)};
+    type.results = read_value_types(&m->w);
+    vec_push(&m->w.types, type);
+}
+
+static void read_function_entry(struct meter *m)
+{
+    const struct wasm_rewrite_type type = wasm_rewrite_type(&m->w);
+    vec_push(&m->w.functions, type);
 }
 
 static void read_import_entry(struct meter *m)
@@ -117,7 +125,7 @@ static void read_import_entry(struct meter *m)
     (void)read_name(w);
     switch (wasm_rewrite_byte(w)) {
     case KIND_FUNCTION:
-        (void)wasm_rewrite_index(w, w->type_params.n, "type");
+        read_function_entry(m);
         w->imported_functions++;
         break;
     case KIND_TABLE:
@@ -136,13 +144,6 @@ static void read_import_entry(struct meter *m)
     default:
         wasm_rewrite_fail(w, "an import has an unknown kind");
     }
-}
-
-static void read_function_entry(struct meter *m)
-{
-    const uint32_t type = wasm_rewrite_index(&m->w, m->w.type_params.n, "type");
-    if (wasm_rewrite_ok(&m->w))
-        vec_push(&m->w.function_params, m->w.type_params.v[type]);
 }
 
 static void read_table_entry(struct meter *m)
@@ -220,8 +221,9 @@ static void rewrite_element(struct meter *m)
 
 static void rewrite_code(struct meter *m)
 {
-    if (m->bodies < m->w.function_params.n)
-        wasm_code_function(&m->w, &m->section, m->w.function_params.v[m->bodies++]);
+    const size_t index = (size_t)m->w.imported_functions + m->bodies++;
+    if (index < m->w.functions.n)
+        wasm_code_function(&m->w, &m->section, m->w.functions.v[index]);
     else
         wasm_rewrite_fail(&m->w, "there are more bodies than functions");
 }
@@ -250,7 +252,7 @@ static uint32_t add_types(struct meter *m)
 
 static void put_type(struct meter *m, uint32_t added)
 {
-    wasm_rewrite_put_u32(&m->w, &m->section, (uint32_t)m->w.type_params.n + added);
+    wasm_rewrite_put_u32(&m->w, &m->section, (uint32_t)m->w.types.n + added);
 }
 
 static uint32_t add_imports(struct meter *m)
@@ -285,7 +287,7 @@ static uint32_t add_globals(struct meter *m)
 
 static uint32_t add_code(struct meter *m)
 {
-    if (m->bodies != m->w.function_params.n)
+    if ((size_t)m->w.imported_functions + m->bodies != m->w.functions.n)
         wasm_rewrite_fail(&m->w, "a function has no body");
     wasm_code_put_helpers(&m->w, &m->section);
     return WASM_HELPER_COUNT;
@@ -439,8 +441,8 @@ enum err_code wasm_meter(struct str binary, struct buf *out, struct wasm_meter_s
     wasm_rewrite_put(&m.w, out, STR(HEADER));
     rewrite_sections(&m, out);
     buf_finish(&m.section);
-    vec_finish(&m.w.type_params);
-    vec_finish(&m.w.function_params);
+    vec_finish(&m.w.types);
+    vec_finish(&m.w.functions);
     *ret = m.sizes;
     return wasm_rewrite_ok(&m.w) ? ERR_OK : err_set(e, ERR_INVALID, "%s", m.w.error.msg);
 }

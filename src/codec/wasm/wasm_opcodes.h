@@ -38,6 +38,7 @@ enum {
     OP_TABLE_GET = 0x25,
     OP_TABLE_SET = 0x26,
     OP_FIRST_ACCESS = 0x28, /* loads and stores */
+    OP_FIRST_STORE = 0x36,
     OP_LAST_ACCESS = 0x3e,
     OP_MEMORY_SIZE = 0x3f,
     OP_MEMORY_GROW = 0x40,

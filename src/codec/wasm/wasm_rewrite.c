@@ -59,10 +59,17 @@ uint32_t wasm_rewrite_index(struct wasm_rewrite *w, size_t count, const char *wh
     return 0;
 }
 
-uint32_t wasm_rewrite_function(struct wasm_rewrite *w)
+struct wasm_rewrite_type wasm_rewrite_type(struct wasm_rewrite *w)
 {
-    const uint32_t index =
-        wasm_rewrite_index(w, w->imported_functions + w->function_params.n, "function");
+    const uint32_t index = wasm_rewrite_index(w, w->types.n, "type");
+    return wasm_rewrite_ok(w) ? w->types.v[index] : (struct wasm_rewrite_type){0};
+}
+
+uint32_t wasm_rewrite_function(struct wasm_rewrite *w, struct wasm_rewrite_type *type)
+{
+    const uint32_t index = wasm_rewrite_index(w, w->functions.n, "function");
+    if (type != NULL && wasm_rewrite_ok(w))
+        *type = w->functions.v[index];
     return index < w->imported_functions ? index : index + WASM_HOOK_COUNT;
 }
 

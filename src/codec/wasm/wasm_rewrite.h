@@ -15,8 +15,14 @@ enum { WASM_REWRITE_I32 = 0x7f, WASM_REWRITE_NO_RESULT = 0x40 };
 enum wasm_rewrite_hook { WASM_HOOK_TICK, WASM_HOOK_RESERVE, WASM_HOOK_SETTLE, WASM_HOOK_COUNT };
 enum wasm_rewrite_helper { WASM_HELPER_REFUEL, WASM_HELPER_CHARGE, WASM_HELPER_COUNT };
 
-struct wasm_rewrite_numbers {
-    VEC_OF(uint32_t);
+/* The numbers of a type's parameters and results. */
+struct wasm_rewrite_type {
+    uint32_t params;
+    uint32_t results;
+};
+
+struct wasm_rewrite_types {
+    VEC_OF(struct wasm_rewrite_type);
 };
 
 struct wasm_rewrite {
@@ -25,9 +31,10 @@ struct wasm_rewrite {
     size_t end; /* of the section or function that is read */
     struct err error;
     /* Of the original: */
-    struct wasm_rewrite_numbers type_params;     /* the number of parameters of each type */
-    struct wasm_rewrite_numbers function_params; /* likewise, of each defined function */
+    struct wasm_rewrite_types types;
+    struct wasm_rewrite_types functions; /* the imported ones first */
     uint32_t imported_functions;
+    uint32_t max_tag_params;
     uint32_t globals; /* also the index of the added one */
     uint32_t memories;
 };
@@ -59,8 +66,11 @@ void wasm_rewrite_skip_number(struct wasm_rewrite *w, unsigned max);
 /* Reads an index, which must be below count. */
 uint32_t wasm_rewrite_index(struct wasm_rewrite *w, size_t count, const char *what);
 
-/* Reads the index of a function, and returns its index in the result. */
-uint32_t wasm_rewrite_function(struct wasm_rewrite *w);
+/* Reads the index of a type. */
+struct wasm_rewrite_type wasm_rewrite_type(struct wasm_rewrite *w);
+
+/* Reads the index of a function, and returns its index in the result. type may be NULL. */
+uint32_t wasm_rewrite_function(struct wasm_rewrite *w, struct wasm_rewrite_type *type);
 
 void wasm_rewrite_value_type(struct wasm_rewrite *w);
 void wasm_rewrite_reference_type(struct wasm_rewrite *w);

@@ -31,6 +31,9 @@ export const ENDLESS = {
     'tail calls': 'return_call $tail',
     'indirect tail calls': '(return_call_indirect (i32.const 0))',
     catch_all: '(loop (try (do (loop br 0)) (catch_all)) br 0)',
+    // Each loop becomes hot where the stack has no room for its compiled frame. A call with many results enlarges that.
+    'on a full stack': '(loop (try (do (loop br 0)) (catch_all)) br 0)',
+    'a large frame on a full stack': `(if (i32.eqz (memory.size)) (then call $wide ${'drop '.repeat(500)})) (loop (try (do (loop br 0)) (catch_all)) br 0)`,
     throwing: '(loop $again (try (do throw $e) (catch $e)) br $again)',
     'memory.fill': '(loop (memory.fill (i32.const 0) (i32.const 1) (i32.const 16000000)) br 0)',
     'table.fill': '(loop (table.fill $large (i32.const 0) (ref.func $tail) (i32.const 100000)) br 0)',
@@ -42,14 +45,16 @@ export const endlessModule = () => `(memory 256) (table $small funcref (elem $in
     (func $twice (param i32) (if (local.get 0) (then (call $twice (i32.sub (local.get 0) (i32.const 1))) (call $twice (i32.sub (local.get 0) (i32.const 1))))))
     (func $count (local i32) (loop (br_if 0 (i32.lt_u (local.tee 0 (i32.add (local.get 0) (i32.const 1))) (i32.const 2000)))))
     (func $counts (param i32) call $count (if (local.get 0) (then (call $counts (i32.sub (local.get 0) (i32.const 1))) (call $counts (i32.sub (local.get 0) (i32.const 1))))))
+    (func $wide (result ${'i64 '.repeat(500)}) unreachable)
     (func $tail return_call $tail)
     (func $indirect (return_call_indirect (i32.const 0)))
     ${Object.entries(ENDLESS).map(([name, body]) => `(func (export "${name}") ${body})`).join('\n')}`;
 
 /** Calls the export that the query names, whatever it throws. */
 export const CALLS_ENDLESS = `const { exports } = new WebAssembly.Instance(file);
+function dive(f) { try { dive(f); } catch {} f(); }
 export function requestHandler(ctx) {
     const name = ctx.query().get("name");
-    try { if (name !== "") exports[name](); } catch (error) { return new Response(String(error)); }
+    try { if (name.endsWith("on a full stack")) dive(exports[name]); else if (name !== "") exports[name](); } catch (error) { return new Response(String(error)); }
     return new Response("fine");
 }`;

@@ -100,6 +100,37 @@ static void test_unreachable_code_is_dropped(void **state)
     buf_finish(&with_dead_code);
 }
 
+/* Returns the length of the longest run of "i32.const 0" in the instrumented code. */
+static size_t reserve_of(struct str code)
+{
+    struct buf out;
+    size_t longest = 0;
+    assert_int_equal(meter_code(code, &out, NULL), ERR_OK);
+    for (struct str rest = buf_str(&out); rest.len > 0; rest = str_skip(rest, 1)) {
+        size_t n = 0;
+        while (str_starts(str_skip(rest, 2 * n), STR("\x41\0")))
+            n++;
+        longest = n > longest ? n : longest;
+    }
+    buf_finish(&out);
+    return longest;
+}
+
+static void test_loops_reserve_their_highest_operand_stack(void **state)
+{
+    (void)state;
+#define LOOP "\x03\x40\x0b"
+#define ONE  "\x41\x01"
+    const size_t fixed = reserve_of(STR(LOOP "\x0b"));
+    assert_true(reserve_of(STR(ONE "\x1a\x0b")) < fixed);
+    assert_int_equal(reserve_of(STR(LOOP ONE ONE "\x6a" ONE "\x6a\x1a\x0b")), fixed + 2);
+    /* A block's result stays, and so do the operands below it. */
+    assert_int_equal(reserve_of(STR(LOOP ONE "\x02\x7f" ONE ONE "\x0c\0\x0b" ONE ONE "\0\x0b")),
+                     fixed + 4);
+#undef LOOP
+#undef ONE
+}
+
 static void test_sizes(void **state)
 {
     (void)state;
@@ -120,6 +151,7 @@ int main(void)
         cmocka_unit_test(test_rejected_code),
         cmocka_unit_test(test_rejected_sections),
         cmocka_unit_test(test_unreachable_code_is_dropped),
+        cmocka_unit_test(test_loops_reserve_their_highest_operand_stack),
         cmocka_unit_test(test_sizes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
