@@ -19,7 +19,7 @@ async function rewrite(url, cases) {
 }
 
 install();
-await withGateway({ workers: 1, limits: { module_cpu_ms: 2000 } }, async (gateway) => {
+await withGateway({ workers: 1 }, async (gateway) => {
     await gateway.module('rewrite', program);
     await gateway.put('route', { name: 'rewrite', paths: ['/'], methods: ['POST'], modules: ['rewrite'] });
     const workerd = await startWorkerd(gateway.dir, program);

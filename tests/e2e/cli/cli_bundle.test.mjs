@@ -10,7 +10,7 @@ import { npmProject, writeFiles } from '../lib/npm_project.mjs';
 
 let gateway;
 before(async () => {
-    gateway = await new Gateway({ workers: 1, limits: { compile_timeout_ms: 60000 } }).start();
+    gateway = await new Gateway({ workers: 1 }).start();
 });
 after(() => gateway?.remove());
 

@@ -9,7 +9,7 @@ import { npmProject, writeFiles } from '../lib/npm_project.mjs';
 
 let gateway;
 before(async () => {
-    gateway = await new Gateway({ workers: 1, limits: { compile_timeout_ms: 60000 } }).start();
+    gateway = await new Gateway({ workers: 1 }).start();
     await gateway.module('app', responding('', '0'));
     await gateway.put('route', { name: 'app', paths: ['/**'], methods: ['GET'], modules: ['app'] });
 });

@@ -123,7 +123,7 @@ async function deploy(name, source, more = []) {
 }
 
 before(async () => {
-    gateway = await new Gateway({ workers: 1, limits: { compile_timeout_ms: 60000 } }).start();
+    gateway = await new Gateway({ workers: 1 }).start();
     await deploy('cases', `${programOf(bodies)}
         export default { fetch: (r) => cases[new URL(r.url).search.slice(1)]().then(Response.json, (e) => new Response(e + e.stack, { status: 500 })) };`);
 });

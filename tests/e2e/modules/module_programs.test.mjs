@@ -25,7 +25,7 @@ before(async () => {
     });
     await new Promise((done) => upstream.listen(0, '127.0.0.1', done));
     gateway = await new Gateway(
-        { workers: 1, proxy: { module_env: ['GREETING'] }, limits: { compile_timeout_ms: 60000 } },
+        { workers: 1, proxy: { module_env: ['GREETING'] } },
         { env: { GREETING: 'hello' } },
     ).start();
     await gateway.put('service', { name: 'up', urls: [`http://127.0.0.1:${upstream.address().port}`], retries: 0 });

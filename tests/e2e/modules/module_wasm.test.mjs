@@ -5,7 +5,7 @@ import { gzipSync } from 'node:zlib';
 import { Gateway, SANITIZED, until, untried, withGateway } from '../lib/gateway.mjs';
 import { assemble, CALLS_ENDLESS, constant, ENDLESS, endlessModule, RESPONDS, wasmLine, withWasm } from '../lib/wasm.mjs';
 
-const limits = { module_wasm_memory_mb: 32, module_wasm_max: 100000, module_cpu_burst_ms: 0, module_stops_max: 0, module_cpu_ms: 1000 };
+const limits = { module_wasm_memory_mb: 32, module_wasm_max: 100000 };
 const gateway = new Gateway({ workers: 1, limits, proxy: { wasm_namespaces: ['default'] } });
 before(() => gateway.start());
 after(() => gateway.remove());
@@ -205,7 +205,7 @@ test('an instance per request does not use up the limit', async () => {
     for (let i = 0; i < 30; i++) assert.equal((await gateway.proxy(path)).text, '0');
 });
 
-test('WebAssembly memory counts for the heap limit', { skip: SANITIZED && 'ASan changes how memory is used' }, () => withGateway({ workers: 1, limits: { module_heap_mb: 32, module_cpu_ms: 1000 }, proxy: { wasm_namespaces: ['*'] } }, async (own) => {
+test('WebAssembly memory counts for the heap limit', { skip: SANITIZED && 'ASan changes how memory is used' }, () => withGateway({ workers: 1, limits: { module_heap_mb: 32 }, proxy: { wasm_namespaces: ['*'] } }, async (own) => {
     await own.module('m', withWasm('(memory 1) (func (export "leak") (memory.fill (i32.mul (memory.grow (i32.const 64)) (i32.const 65536)) (i32.const 1) (i32.const 4194304)))', `
         const { leak } = new WebAssembly.Instance(file).exports;
         export function requestHandler() { for (let i = 0; i < 20; i++) leak(); return new Response("leaked"); }`));
