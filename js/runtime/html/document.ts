@@ -9,12 +9,12 @@ import { chunkOf } from "../web/read_all";
 import type { Charset } from "./charset";
 import { Comment, Doctype, DocumentEnd, Element, ElementEdit, EndTag, Leaf, Lease, Text, type Handler } from "./content";
 import { escapeText, StartTag, type Piece } from "./markup";
+import { OpenElements } from "./open_elements";
 import { Scope, type Step } from "./selectors";
-import { lowerAscii, Token, Tokenizer } from "./tokenizer";
-import { DEPTH_MAX, hasEndTag, tooDeep, Tree } from "./tree";
+import { lowerAscii, Token, TOKEN_MAX, Tokenizer } from "./tokenizer";
+import { hasEndTag, Tree } from "./tree";
 
 const CHUNK_MAX = 65536;
-const TOKEN_MAX = 3 * 1024 * 1024;
 
 export type Handlers = Partial<Record<"element" | "text" | "comments" | "doctype" | "end", Handler>>;
 
@@ -40,13 +40,16 @@ function handlersOf(all: readonly (Handlers | undefined)[], kind: keyof Handlers
     return found;
 }
 
+function requireBounded(tokenLength: number): void {
+    if (tokenLength > TOKEN_MAX) throw new TypeError(`HTMLRewriter: a tag or comment has more than ${TOKEN_MAX} bytes`);
+}
+
 export class Document {
     readonly reading = new Set<Source>();
     readonly #tokenizer = new Tokenizer();
     readonly #tree = new Tree(this.#tokenizer);
     readonly #root: Scope;
-    readonly #open: OpenElement[] = [];
-    readonly #openByName = new Map<string, number>();
+    readonly #open = new OpenElements<OpenElement>();
     readonly #openByRule: number[];
     // The handlers that apply within the open elements.
     #textHandlers: Handler[] = [];
@@ -89,17 +92,16 @@ export class Document {
 
     *#parse(chunk: string): Work {
         const tokenizer = this.#tokenizer;
-        // Every long token ends with ">". Scanning it again for each chunk would take quadratic time.
-        const mayEnd = tokenizer.input.length - tokenizer.end < CHUNK_MAX || tokenizer.isFinal || chunk.includes(">");
-        tokenizer.write(chunk);
+        const mayEnd = tokenizer.write(chunk);
         this.#copied = 0;
         for (let token; mayEnd && (token = tokenizer.next()) !== Token.None; ) {
+            requireBounded(tokenizer.end - tokenizer.start);
             if (this.#isInText && token !== Token.Text) yield* this.#endText();
             const work = this.#take(token);
             if (work !== undefined) yield* work;
         }
         this.#copyUpTo(tokenizer.end);
-        if (tokenizer.input.length - tokenizer.end > TOKEN_MAX) throw new TypeError(`HTMLRewriter: a tag or comment has more than ${TOKEN_MAX} bytes`);
+        requireBounded(tokenizer.input.length - tokenizer.end);
     }
 
     // Returns undefined if the token stays as it is.
@@ -201,7 +203,7 @@ export class Document {
         const tokenizer = this.#tokenizer;
         const tag = new StartTag(tokenizer.inner(), tokenizer.input.slice(tokenizer.innerEnd, tokenizer.end - 1), tokenizer.isSelfClosing, this.charset);
         this.#tree.startTag(tag);
-        const scope = (this.#open[this.#open.length - 1]?.scope ?? this.#root).enter(tag, this.rules.countsNames);
+        const scope = (this.#open.current?.scope ?? this.#root).enter(tag, this.rules.countsNames);
         if (scope.rules.length > 0) return this.#element(tag, scope);
         if (hasEndTag(tag)) this.#push({ name: tag.name, scope, edit: undefined });
         return undefined;
@@ -217,14 +219,11 @@ export class Document {
     }
 
     #push(element: OpenElement): void {
-        if (this.#open.push(element) > DEPTH_MAX) throw tooDeep();
+        this.#open.push(element);
         this.#count(element, 1);
     }
 
-    #count({ name, scope, edit }: OpenElement, change: number): void {
-        const count = (this.#openByName.get(name) ?? 0) + change;
-        if (count > 0 || this.#openByName.size < 256) this.#openByName.set(name, count);
-        else this.#openByName.delete(name);
+    #count({ scope, edit }: OpenElement, change: number): void {
         if (edit === undefined) return;
         if (edit.removesContent) this.#removals += change;
         for (const rule of scope.rules) {
@@ -238,10 +237,11 @@ export class Document {
     #endTag(): Work | undefined {
         const name = lowerAscii(this.#tokenizer.inner());
         this.#tree.endTag(name);
-        if ((this.#openByName.get(name) ?? 0) === 0) return undefined;
+        const index = this.#open.indexOf(name);
+        if (index < 0) return undefined;
         let edits: ElementEdit[] | undefined;
-        for (let element; element?.name !== name; ) {
-            element = this.#open.pop() as OpenElement;
+        while (this.#open.length > index) {
+            const element = this.#open.pop();
             const { edit } = element;
             if (edit?.removesContent === true) this.#copyUpTo(this.#tokenizer.start);
             if (edit !== undefined && (edit.end ?? edit.endName ?? edit.endHandler) !== undefined) (edits ??= []).push(edit);

@@ -14,6 +14,7 @@ import { compileSelector, type Step } from "./selectors";
 import { sourceOfBody } from "./source";
 
 const TRACED_MAX = 120;
+const DECODED = /^\s*(?:identity|(?:x-)?gzip|deflate|br|zstd)?\s*$/i;
 
 function bindHandlers(object: unknown, kinds: readonly (keyof Handlers)[]): Handlers {
     const handlers: Handlers = {};
@@ -71,6 +72,12 @@ function emptyBodyOf(response: Response): Uint8Array | null {
     return response.type === "basic" && response.status === 200 ? new Uint8Array(0) : null;
 }
 
+// No handler would see the markup of such a body, which would get past a sanitizer.
+function requireDecodable(codings: string | null): void {
+    if (codings?.split(",").every((coding) => DECODED.test(coding)) === false)
+        throw new TypeError(`HTMLRewriter cannot decode Content-Encoding: ${codings}, only gzip, deflate, br and zstd`);
+}
+
 export class HTMLRewriter {
     readonly #selectors: string[] = [];
     readonly #steps: Step[] = [];
@@ -97,6 +104,7 @@ export class HTMLRewriter {
         const charset = new Charset(response.headers.get("content-type"));
         const content = takeContent(response);
         if (content === null) return withoutLength(emptyBodyOf(response), response);
+        requireDecodable(response.headers.get("content-encoding"));
         const selectors = this.#selectors.join(", ");
         host.htmlTrace(selectors.slice(0, TRACED_MAX));
         const rules = { steps: [...this.#steps], countsNames: /-of-type|\\/i.test(selectors), bySelector: [...this.#bySelector], forDocument: [...this.#forDocument] };

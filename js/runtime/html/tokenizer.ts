@@ -43,6 +43,11 @@ const PARTIAL_MARK = /(?:<[!/]?[a-z-]{0,8}|--?|\]\]?)$/i;
 const PARTIAL_CHARACTER = /(?:[\xc2-\xf4]|[\xe0-\xf4][\x80-\xbf]|[\xf0-\xf4][\x80-\xbf]{2})$/;
 const PARTIAL_MAX = 10;
 
+export const TOKEN_MAX = 3 * 1024 * 1024;
+// Each attempt scans an unfinished token from its start. The attempts may cost a constant, and a multiple of its length.
+const RESCAN_BYTES = 65536;
+const RESCAN_FACTOR = 8;
+
 const isLetter = (c: number): boolean => (c | 0x20) >= 0x61 && (c | 0x20) <= 0x7a;
 const isSpace = (c: number): boolean => c === 0x20 || c === 0x0a || c === 0x09 || c === 0x0d || c === 0x0c;
 
@@ -87,11 +92,22 @@ export class Tokenizer {
     mode = Mode.Data;
     rawTextTag = "";
     allowsCdata = false;
+    #rescanned = 0; // bytes, for the unfinished token
+    #mayHaveEnded = false; // a ">" has arrived since the last attempt
 
-    // Drops the input of earlier tokens.
-    write(chunk: string): void {
+    // Drops the input of earlier tokens. Returns false if next() must wait for more input, which keeps the total cost linear.
+    write(chunk: string): boolean {
+        const pending = this.input.length - this.end;
+        if (this.end > 0) this.#rescanned = 0;
         this.input = this.input.slice(this.end) + chunk;
         this.start = this.end = 0;
+        // Longer input is markup, which ends with ">".
+        this.#mayHaveEnded ||= pending <= PARTIAL_MAX || chunk.includes(">");
+        const isAffordable = this.#rescanned <= RESCAN_BYTES + RESCAN_FACTOR * this.input.length;
+        if (!(this.#mayHaveEnded && isAffordable) && !this.isFinal && this.input.length <= TOKEN_MAX) return false;
+        this.#rescanned += pending;
+        this.#mayHaveEnded = false;
+        return true;
     }
 
     inner(): string {

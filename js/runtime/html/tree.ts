@@ -2,9 +2,8 @@
 // raw text elements, and foreign content. No tree is built.
 
 import { Namespace, type StartTag } from "./markup";
+import { OpenElements } from "./open_elements";
 import { lowerAscii, Mode, type Tokenizer } from "./tokenizer";
-
-export const DEPTH_MAX = 32768;
 
 const setOf = (names: string): ReadonlySet<string> => new Set(names.split(" "));
 
@@ -22,10 +21,6 @@ export function hasEndTag(tag: StartTag): boolean {
     return tag.namespace === Namespace.Html ? !VOID.has(tag.name) : !tag.isSelfClosing;
 }
 
-export function tooDeep(): Error {
-    return new TypeError(`HTMLRewriter: more than ${DEPTH_MAX} elements are open`);
-}
-
 function containsHtml(namespace: Namespace, name: string): boolean {
     return namespace === Namespace.Svg ? SVG_WITH_HTML.has(name) : namespace === Namespace.MathMl && MATH_WITH_HTML.has(name);
 }
@@ -40,13 +35,13 @@ function endsForeignContent(tag: StartTag): boolean {
 
 // An element that changes the namespace of its content.
 interface Boundary {
-    readonly name: string;
+    readonly index: number; // among the open elements
     readonly namespace: Namespace;
-    readonly open: string[]; // the HTML elements within it
 }
 
 export class Tree {
     readonly #boundaries: Boundary[] = [];
+    readonly #open = new OpenElements<{ name: string }>(); // the boundaries, and the HTML elements within them
     #namespace = Namespace.Html;
     #isInSelect = false;
     #selectTemplates = 0; // open in that select
@@ -71,8 +66,7 @@ export class Tree {
             const isEntry = containsHtml(this.#namespace, name) || (this.#namespace === Namespace.MathMl && isHtmlAnnotation(tag));
             if (isEntry && !tag.isSelfClosing) this.#enter(name, Namespace.Html);
         }
-        const open = tag.namespace === Namespace.Html ? this.#boundaries.at(-1)?.open : undefined;
-        if (open !== undefined && hasEndTag(tag) && open.push(name) > DEPTH_MAX) throw tooDeep();
+        if (this.#boundaries.length > 0 && tag.namespace === Namespace.Html && hasEndTag(tag)) this.#open.push({ name });
     }
 
     endTag(name: string): void {
@@ -81,18 +75,23 @@ export class Tree {
         if (name === "p" || name === "br") this.#leaveForeignContent();
         const boundary = this.#boundaries.at(-1);
         if (boundary === undefined) return;
-        const at = boundary.open.lastIndexOf(name);
-        if (at >= 0) boundary.open.length = at;
-        else if (name === boundary.name && boundary.open.length === 0) this.#leave();
+        const index = this.#open.indexOf(name);
+        if (index > boundary.index) this.#closeFrom(index);
+        else if (index === this.#open.length - 1) this.#leave();
     }
 
     #enter(name: string, namespace: Namespace): void {
-        if (this.#boundaries.push({ name, namespace, open: [] }) > DEPTH_MAX) throw tooDeep();
+        this.#boundaries.push({ index: this.#open.length, namespace });
+        this.#open.push({ name });
         this.#setNamespace(namespace);
     }
 
+    #closeFrom(index: number): void {
+        while (this.#open.length > index) this.#open.pop();
+    }
+
     #leave(): void {
-        this.#boundaries.pop();
+        this.#closeFrom((this.#boundaries.pop() as Boundary).index);
         this.#setNamespace(this.#boundaries.at(-1)?.namespace ?? Namespace.Html);
     }
 

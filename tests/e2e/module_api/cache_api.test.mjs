@@ -44,6 +44,7 @@ before(async () => {
     upstream = http.createServer((req, res) => {
         const coding = req.headers['accept-encoding'] ?? 'identity';
         res.writeHead(200, { 'Cache-Control': 'max-age=600', ETag: '"1"', ...(coding !== 'identity' && { 'Content-Encoding': coding }) });
+        if (req.url.endsWith('/truncated')) return void res.end(gzipSync(PAGE).subarray(0, -9));
         res.end(CODINGS[coding](req.url.endsWith('/large') ? PAGE.repeat(3) : PAGE));
     }).listen(0, '127.0.0.1');
     await once(upstream, 'listening');
@@ -181,6 +182,30 @@ test("a service's response is stored decoded, and one that is too large still re
         assert.deepEqual([text, headers['cf-cache-status'], headers['content-encoding'], headers.etag], [PAGE, 'HIT', undefined, coding === 'identity' ? '"1"' : 'W/"1"']);
     }
     assert.equal((await gateway.proxy('/proxy/large')).text, PAGE.repeat(3));
+});
+
+test('a body that fails is not stored', async () => {
+    await assert.rejects(gateway.proxy('/proxy/truncated', { headers: { 'Accept-Encoding': 'gzip' } }));
+    await gateway.logged(/waitUntil.*incomplete|incomplete.*waitUntil/);
+    assert.equal(await last(match({ url: `${gateway.proxyUrl}/proxy/truncated` })), null);
+});
+
+test('overlapping writes and reads of one URL never mix two responses', async () => {
+    const url = unique();
+    const calls = (letter) => Array.from({ length: 5 }, () => [put({ url, body: letter.repeat(40000), ...control('max-age=600', { ETag: letter }) }), match({ url })]).flat();
+    const hits = (await Promise.all([...'abcdef'].map((letter) => send(calls(letter))))).flatMap((response) => response.json).filter(Boolean);
+    assert.ok(hits.length > 0 && hits.every(({ headers, text }) => text === headers.etag.repeat(40000)));
+});
+
+test('a namespace that is created again has empty caches', async () => {
+    const resources = { namespaces: [{ name: 'brief' }], domains: [{ name: 'brief', namespace: 'brief', patterns: ['brief'] }],
+        modules: [{ name: 'calls', namespace: 'brief', payloadRaw: CALLS }], routes: [{ name: 'calls', namespace: 'brief', paths: ['/'], methods: ['POST'], modules: ['calls'] }] };
+    for (let round = 0; round < 2; round++) {
+        assert.equal((await gateway.admin('POST', '/api/v1/apply', resources)).status, 200);
+        assert.deepEqual((await send([match(), put(), match()], 'brief')).json.map((hit) => hit?.text), [undefined, undefined, 'body']);
+        for (const path of ['route/calls', 'module/calls', 'domain/brief', 'namespace/brief'])
+            assert.ok((await gateway.admin('DELETE', `/api/v1/${path}${path.startsWith('namespace') ? '' : '?namespace=brief'}`)).status < 300, path);
+    }
 });
 
 test('operators see and purge the caches of one namespace, without those of the policy', async () => {

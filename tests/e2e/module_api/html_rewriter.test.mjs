@@ -62,6 +62,7 @@ const CASES = {
             () => rewrite("<select><xmp>", "p").text(),
             () => rewrite("<p a='" + "x".repeat(4e6), "p").text(),
             () => rewrite("<a>".repeat(32769), "p").text(),
+            () => rewrite("<p>", "p", {}, { headers: { "content-encoding": "gzip, dcb" } }),
         ].map(failure));
     },
     async context() {
@@ -81,6 +82,11 @@ const CASES = {
         await cancelled.promise;
         return pulls < 5;
     },
+    inputs: async () => [
+        await rewrite("", "p").text(),
+        await failure(() => rewrite(new ReadableStream({ start: (c) => c.error(new RangeError("early")) }), "p").text()),
+        await rewrite("<svg><path/><g></g></svg><path/>a</path>b", "path", { element: (e) => e.remove() }).text(),
+    ],
     swallow: () => new HTMLRewriter().onDocument({ text: (t) => t.remove() }).transform(new Response(endless("x"))).text(),
 };
 export default { fetch: async (request) => Response.json(await CASES[new URL(request.url).pathname.slice(1)](await request.json())) };`;
@@ -89,13 +95,18 @@ const PROXY = `export default { async fetch(request) {
     return new HTMLRewriter().on("include", { async element(e) { e.replace(await fetch(e.getAttribute("src")), { html: true }); } }).transform(await fetch(request));
 } };`;
 
+const LARGE = '<li><a href="/item" title="An item">Its name</a> and some text about it</li>\n'.repeat(14000);
+
 let gateway;
 let upstream;
 let origin;
 const held = [];
+const opened = [];
 before(async () => {
     upstream = http.createServer((req, res) => {
         if (req.url === '/held') return void held.push(res);
+        if (req.url === '/page/open') return void res.write('<p>', () => opened.push(res));
+        if (req.url === '/page/large') return void res.end(LARGE);
         if (req.url === '/part') return void res.end('<b>é</b>');
         const page = `<h1>é</h1><include src="${origin}/${req.url.split('/').at(-1)}"></include>${'<p>text</p>'.repeat(8000)}`;
         const body = req.headers['accept-encoding'] === 'gzip' ? gzipSync(page) : Buffer.from(page);
@@ -153,7 +164,11 @@ test('bytes pass in any charset, and an unsupported one is named', async () => {
 test('misuse and unbounded input fail', async () => {
     const errors = await run('errors');
     [/until its handler/, /invalid selector "a \+ b"/, /"a=" is not an attribute name/, /end the comment/, /^RangeError: own/, /<xmp> in <select>/,
-        /tag or comment has more than/, /32768 elements are open/].forEach((pattern, i) => assert.match(errors[i], pattern));
+        /tag or comment has more than/, /32768 elements are open/, /cannot decode Content-Encoding: gzip, dcb/].forEach((pattern, i) => assert.match(errors[i], pattern));
+});
+
+test('an empty body ends, a failed one fails, and "/>" closes only foreign elements', async () => {
+    assert.deepEqual(await run('inputs'), ['', 'RangeError: early', '<svg><g></g></svg>b']);
 });
 
 test('async handlers keep "this" and the context of transform()', async () => {
@@ -177,6 +192,10 @@ test("a service's page is rewritten, also a compressed one, and shows in a trace
     assert.equal(steps.find((step) => step.type === 'rewriter').name, 'include');
 });
 
+test('a page of 1 MB passes within the default limits', async () => {
+    assert.ok((await gateway.proxy('/page/large')).text === LARGE);
+});
+
 test('the client gets the output before a slow handler', async () => {
     const [response] = await once(http.get(`${gateway.proxyUrl}/page/held`, { agent: false }), 'response');
     const chunks = response.setEncoding('utf8')[Symbol.asyncIterator]();
@@ -184,6 +203,19 @@ test('the client gets the output before a slow handler', async () => {
     (await until('the include is requested', () => held[0])).end('late');
     assert.match((await chunks.next()).value, /^late/);
     response.destroy();
+});
+
+test("a client's disconnect reaches the service, and the service's failure reaches the client", async () => {
+    const open = async () => {
+        const [response] = await once(http.get(`${gateway.proxyUrl}/page/open`, { agent: false }).on('error', () => {}), 'response');
+        return [response, await until('the service has written', () => opened.pop())];
+    };
+    const [leaving, abandoned] = await open();
+    leaving.destroy();
+    await once(abandoned, 'close');
+    const [truncated, failing] = await open();
+    failing.destroy();
+    await assert.rejects(truncated.toArray());
 });
 
 test('an endless document without output ends at the CPU limit', async () => {

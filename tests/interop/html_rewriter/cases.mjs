@@ -15,9 +15,14 @@ const ELEMENT_EDITS = [...LEAF_EDITS, ...REPLACEMENTS, ['prepend', '5'], ['prepe
     ['setAttribute', 'Id', '"<&é'], ['setAttribute', 'new', ''], ['setAttribute', 'a b', ''], ['removeAttribute', 'CLASS'], ['removeAttribute', 'id'], ['set', 'tagName', 'New'],
     ['onEndTag'], ['onEndTag', ['before', '9'], ['after', '0'], ['set', 'name', 'End']], ['onEndTag', ['remove']], ['stream', 'append', '<é>'], ['stream', 'before', '<s>', HTML]];
 
-export function caseOf(seed) {
+/** Returns a function that gives numbers below its argument. */
+export function randomOf(seed) {
     let state = Math.imul(seed + 1, 0x9e3779b1);
-    const below = (n) => Math.floor(((state = Math.imul(state ^ (state >>> 15), 0x2c1b3c6d) + 0x6d2b79f5) >>> 0) / 2 ** 32 * n);
+    return (n) => Math.floor(((state = Math.imul(state ^ (state >>> 15), 0x2c1b3c6d) + 0x6d2b79f5) >>> 0) / 2 ** 32 * n);
+}
+
+export function caseOf(seed) {
+    const below = randomOf(seed);
     const pick = (list) => list[below(list.length)];
     const some = (max, make) => Array.from({ length: below(max + 1) }, make);
     const names = pick([NAMES, [...NAMES, ...RAW_TEXT], [...NAMES, ...FOREIGN, ...FOREIGN, 'style', 'title']]);
