@@ -11,7 +11,8 @@ import { SMALL, bunProgram, start, startGateway } from '../lib/sides.mjs';
 export const names = ['broadcast'];
 
 const SUBSCRIBERS = Number(process.env.SUBSCRIBERS ?? 10000);
-const MESSAGES = 30; // per round
+const MESSAGES = 60; // per round
+const WARM_MESSAGES = 30;
 const FRAME_BYTES = 2 + SMALL.length;
 const HANDSHAKE = 'GET /topic HTTP/1.1\r\nHost: bench.test\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n';
 
@@ -48,8 +49,8 @@ async function subscribeAll(side) {
     while (sockets.length < SUBSCRIBERS) await Promise.all(Array.from({ length: Math.min(100, SUBSCRIBERS - sockets.length) }, connect));
     return {
         // Each message has arrived before the next is published, so neither side can combine them.
-        async round() {
-            for (let i = 0; i < MESSAGES; i++) {
+        async round(count = MESSAGES) {
+            for (let i = 0; i < count; i++) {
                 missing = SUBSCRIBERS * FRAME_BYTES;
                 await Promise.all([new Promise((resolve, reject) => (waiting = { resolve, reject })), request(`${side.url}/topic`)]);
             }
@@ -61,7 +62,7 @@ async function subscribeAll(side) {
 // Returns the CPU time per message in milliseconds. The sides take turns, so that the clients need 10,000 descriptors at most.
 async function measure(side) {
     const clients = await subscribeAll(side);
-    await clients.round();
+    await clients.round(WARM_MESSAGES);
     const us = await cpuOf(side.pids, clients.round);
     clients.close();
     return us / MESSAGES / 1000;
@@ -76,7 +77,8 @@ export async function run({ dir, upstream }) {
     writeFileSync(join(bunDir, 'main.mjs'), bunSource(port));
     const bun = await start('bun', 'env', ['DO_NOT_TRACK=1', 'NODE_ENV=production', bunProgram(), 'main.mjs'], { port, path: '/topic', dir: bunDir });
     const rounds = [];
-    for (let i = 0; i < RUNS; i++) rounds.push([await measure(dgate), await measure(bun)]);
+    for (let i = 0; i < RUNS; i++) // the order alternates, as in compare()
+        rounds.push(i % 2 === 0 ? [await measure(dgate), await measure(bun)] : [await measure(bun), await measure(dgate)].reverse());
     const ratios = rounds.map(([ours, theirs]) => ours / theirs);
     const [ours, theirs] = [0, 1].map((side) => median(rounds.map((round) => round[side])).toFixed(1));
     const note = `${spread(ratios).map((ratio) => ratio.toFixed(2)).join('–')}, ${RUNS} rounds; ${ours} ms, ${theirs} ms`;

@@ -28,7 +28,7 @@ enum http1_result h1_body_deliver(struct http1_body *b, struct http_wire *w, str
 
 static bool send_chunk(struct http_wire *w, struct str data)
 {
-    if (!http1_write_chunk_start(http_wire_out(w), data.len))
+    if (!http1_write_chunk_start(http_wire_out_for(w, data.len), data.len))
         return false;
     http_wire_send(w, data, STR("\r\n"));
     return true;

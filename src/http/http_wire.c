@@ -72,11 +72,20 @@ struct buf *http_wire_out(struct http_wire *w)
     return &w->out;
 }
 
+/* A broadcast empties the pool. A new block for each small message would then make the heap grow
+ * and shrink in every turn, so the buffer gets only the memory that it needs. */
+struct buf *http_wire_out_for(struct http_wire *w, size_t len)
+{
+    if (w->out.base == NULL && (w->pool->n > 0 || len >= DIRECT_MIN))
+        buf_pool_acquire(w->pool, &w->out);
+    return &w->out;
+}
+
 static void append(struct http_wire *w, struct str s)
 {
     if (s.len == 0)
         return;
-    const bool added = buf_add(http_wire_out(w), s);
+    const bool added = buf_add(http_wire_out_for(w, s.len), s);
     assert(added);
     (void)added;
 }
@@ -193,7 +202,8 @@ void http_wire_flush(struct http_wire *w)
 
 static struct buf *encrypt_pending(struct http_wire *w)
 {
-    buf_pool_acquire(w->pool, &w->tls->pending);
+    if (w->pool->n > 0 || w->out.cap >= BUF_POOL_BLOCK) /* see http_wire_out_for() */
+        buf_pool_acquire(w->pool, &w->tls->pending);
     tls_write_buffered(w->tls, buf_str(&w->out));
     buf_pool_release(w->pool, &w->out);
     return &w->tls->pending;

@@ -63,6 +63,9 @@ void http_wire_consume(struct http_wire *w, size_t n);
 /* Returns the output buffer to append to; valid until the next call. */
 struct buf *http_wire_out(struct http_wire *w);
 
+/* Like http_wire_out(), for a message of about len bytes that may be the only one in this turn. */
+struct buf *http_wire_out_for(struct http_wire *w, size_t len);
+
 /* Continues in plaintext after a failed handshake. */
 void http_wire_drop_tls(struct http_wire *w);
 

@@ -16,6 +16,7 @@ enum {
      * subscriber gets in a turn are bounded too. */
     TURN_WORK = 1024,
     SLICE_WORK = 256,
+    TURN_WRITES_MIN = 64, /* see plan_turn() */
     BYTES_PER_WRITE = 4096,
     BYTES_PER_BATCH_WORK = 256,
 };
@@ -66,7 +67,10 @@ struct pubsub_hub {
     struct fair_pool backlogs;
     struct ilist lost; /* topics whose subscribers must be disconnected */
     struct loop_task task;
-    uint64_t numbers; /* of jobs and subscribers */
+    uint64_t numbers;   /* of jobs and subscribers */
+    size_t turn_writes; /* subscribers that a turn may serve */
+    uint64_t activity;  /* the loop's events and the messages, as of the last turn */
+    uint64_t enqueued;
 };
 
 /* --- topics --- */
@@ -264,6 +268,15 @@ static struct pubsub_subscriber *next_subscriber(const struct job *j)
     return sub->since < j->number ? sub->subscriber : NULL;
 }
 
+/* Subscribers are rarely in the CPU cache. The previous call has requested the subscription. */
+static void prefetch_next(const struct topic *t)
+{
+    if (t->cursor == &t->subscriptions.head)
+        return;
+    __builtin_prefetch(container_of(t->cursor, struct subscription, in_topic)->subscriber);
+    __builtin_prefetch(t->cursor->next);
+}
+
 static size_t count_for(const struct pubsub_batch *b, uint64_t subscriber)
 {
     size_t count = 0;
@@ -272,8 +285,8 @@ static size_t count_for(const struct pubsub_batch *b, uint64_t subscriber)
     return count;
 }
 
-/* Returns the work done. */
-static size_t deliver_slice(struct pubsub_hub *h, struct job *j)
+/* Returns the work done. *writes counts the subscribers of this turn. */
+static size_t deliver_slice(struct pubsub_hub *h, struct job *j, size_t *writes)
 {
     struct topic *t = j->topic;
     size_t work = 0;
@@ -282,10 +295,12 @@ static size_t deliver_slice(struct pubsub_hub *h, struct job *j)
     if (t->cursor == NULL)
         t->cursor = t->subscriptions.head.next;
     for (struct pubsub_subscriber *s = NULL; (s = next_subscriber(j)) != NULL;) {
-        if (work >= SLICE_WORK)
+        if (work >= SLICE_WORK || *writes == h->turn_writes)
             return work;
+        ++*writes;
         work += 1 + j->batch.bytes / BYTES_PER_WRITE;
         t->cursor = t->cursor->next;
+        prefetch_next(t);
         const size_t count = count_for(&j->batch, s->number);
         if (s->kind->deliver(s, &j->batch))
             h->stats.delivered += count;
@@ -297,16 +312,30 @@ static size_t deliver_slice(struct pubsub_hub *h, struct job *j)
     return work;
 }
 
+/* A write passes its connection several times before the turn ends. In a short turn the connections
+ * stay in the CPU cache meanwhile. Turns grow while the worker has other work or new messages, so
+ * that delivery keeps its share of the time. */
+static void plan_turn(struct pubsub_hub *h)
+{
+    const uint64_t activity = loop_events(h->options.loop) + h->enqueued;
+    if (activity != h->activity && h->turn_writes < TURN_WORK)
+        h->turn_writes *= 2;
+    else if (activity == h->activity && h->turn_writes > TURN_WRITES_MIN)
+        h->turn_writes /= 2;
+    h->activity = activity;
+}
+
 static void on_task(struct loop_task *task)
 {
     struct pubsub_hub *h = container_of(task, struct pubsub_hub, task);
-    for (size_t work = 0; work < TURN_WORK;) {
+    plan_turn(h);
+    for (size_t work = 0, writes = 0; work < TURN_WORK && writes < h->turn_writes;) {
         while (!ilist_empty(&h->lost))
             disconnect_lost(h);
         struct fair_pool_item *item = fair_pool_next(&h->queue);
         if (item == NULL)
             return;
-        work += deliver_slice(h, container_of(item, struct job, item));
+        work += deliver_slice(h, container_of(item, struct job, item), &writes);
     }
     loop_schedule(h->options.loop, task);
 }
@@ -341,6 +370,7 @@ static void enqueue(void *user, struct str ns, struct str topic, const struct pu
         fair_pool_add(&h->queue, &j->item, ns, 0);
     }
     pubsub_batch_add(&j->batch, m);
+    h->enqueued++;
     fair_pool_resize(&j->item, sizeof(*j) + j->batch.bytes);
     loop_schedule(h->options.loop, &h->task);
 }
@@ -387,6 +417,7 @@ struct pubsub_hub *pubsub_hub_create(const struct pubsub_hub_options *options)
     fair_pool_init(&h->backlogs, BACKLOG_BYTES + 2 * options->backlog_max);
     ilist_init(&h->lost);
     h->task.run = on_task;
+    h->turn_writes = TURN_WORK;
     return h;
 }
 

@@ -139,6 +139,28 @@ static void test_namespaces_take_turns(void **state)
     assert_int_equal(pubsub_hub_stats(hubs[0])->delivered, CROWD);
 }
 
+static uint64_t deliveries_of_turn(void)
+{
+    const uint64_t before = pubsub_hub_stats(hubs[0])->delivered;
+    loop_turn(loop, false);
+    return pubsub_hub_stats(hubs[0])->delivered - before;
+}
+
+static void test_turns_are_short_unless_messages_keep_coming(void **state)
+{
+    (void)state;
+    while (client_count < CROWD)
+        (void)join(0, "a", "t");
+    publish(0, "a", "t", STR("x"));
+    for (int i = 0; i < 6; i++)
+        (void)deliveries_of_turn();
+    assert_int_equal(deliveries_of_turn(), 64);
+    for (uint64_t expected = 128; expected <= 1024; expected *= 2) {
+        publish(0, "a", "t", STR("y"));
+        assert_int_equal(deliveries_of_turn(), expected);
+    }
+}
+
 static void test_full_queue_disconnects_the_flooded_topic(void **state)
 {
     (void)state;
@@ -161,6 +183,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_order_across_workers, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_subscribers_leave_during_delivery, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_namespaces_take_turns, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_turns_are_short_unless_messages_keep_coming, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(test_full_queue_disconnects_the_flooded_topic, set_up,
                                         tear_down),
     };
