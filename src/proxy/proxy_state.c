@@ -1,5 +1,8 @@
 #include "proxy/proxy_state.h"
 
+#include "catalog/catalog_route.h"
+#include "script/script_state_fault.h"
+
 static void describe(struct proxy_failure *f)
 {
     f->code = PROXY_CODE_STATE_UNAVAILABLE;
@@ -14,9 +17,16 @@ enum proxy_action proxy_state_reject(struct proxy_request *r)
     return proxy_error_fail(r, &f);
 }
 
-void proxy_state_adjust_failure(const struct proxy_request *r, struct proxy_failure *f)
+void proxy_state_adjust_failure(const struct proxy_request *r, enum err_code cause,
+                                struct proxy_failure *f)
 {
-    if (r->proxy->options.has_state != NULL &&
-        str_contains(f->detail, STR(SCRIPT_STATE_NOT_LOADED)))
+    if (cause == ERR_UNAVAILABLE && r->proxy->options.has_state != NULL)
         describe(f);
+}
+
+enum err_code proxy_state_cause(const struct proxy_request *r, const struct script_program *p)
+{
+    return proxy_state_is_missing(r, r->route->model->ns) && script_state_fault_is_set(p)
+               ? ERR_UNAVAILABLE
+               : ERR_INVALID;
 }

@@ -22,6 +22,7 @@
 #include "script/script_job.h"
 #include "script/script_run.h"
 #include "script/script_start.h"
+#include "script/script_state_fault.h"
 #include "script/script_vm.h"
 #include "script/vm_entry.h"
 
@@ -177,7 +178,8 @@ static bool link_modules(struct script_program *p, struct vm_entry *e, struct er
     }
     size_t len = 0;
     char *text = jsvalue_copy(p->realm->ctx, v, &len);
-    (void)err_set(error, ERR_INVALID, "%s", text != NULL ? text : "linking failed");
+    (void)err_set(error, script_state_fault_start_code(p), "%s",
+                  text != NULL ? text : "linking failed");
     free(text);
     return false;
 }
@@ -197,7 +199,7 @@ static void fill_link_error(struct script_program *p, struct vm_entry *e,
     } else if (e->exception != NULL) {
         size_t len = 0;
         char *text = realm_format_error(p->realm, e->exception, &len);
-        (void)err_set(error, ERR_INVALID, "%s", text);
+        (void)err_set(error, script_state_fault_start_code(p), "%s", text);
         free(text);
     }
 }

@@ -54,6 +54,7 @@ struct script_program {
     bool may_retry;          /* the same for ctx.retry() */
     bool may_read_json;      /* the same for readJson() */
     bool may_read_messages;  /* script_program_may_read_messages() */
+    bool lacks_state;        /* see script_state_fault.h */
     uint32_t finisher_count; /* modules with a requestFinished function */
 };
 

@@ -10,6 +10,7 @@
 #include "script/script_job.h"
 #include "script/script_program.h"
 #include "script/script_run.h"
+#include "script/script_state_fault.h"
 #include "script/vm_entry.h"
 
 enum { MEMORY_MAX = 1024 * 1024 };
@@ -46,15 +47,16 @@ uint64_t script_start_failed_ns(const struct script_program *p)
     return p->start_failed_ns;
 }
 
-static enum err_code code_of(enum script_status status)
+static enum err_code code_of(const struct script_program *p, enum script_status status)
 {
     switch (status) {
     case SCRIPT_CPU:
         return ERR_TIMEOUT;
     case SCRIPT_HEAP:
         return ERR_TOO_LARGE;
-    case SCRIPT_OK:
     case SCRIPT_THREW:
+        return script_state_fault_start_code(p);
+    case SCRIPT_OK:
     case SCRIPT_WALL:
     case SCRIPT_SHED:
     case SCRIPT_STRANDED:
@@ -97,7 +99,7 @@ static void on_done(void *user, const struct script_outcome *outcome)
     struct script_start *s = user;
     struct err error = {0};
     if (outcome->status != SCRIPT_OK)
-        (void)err_set(&error, code_of(outcome->status), "%.*s", STR_ARG(outcome->text));
+        (void)err_set(&error, code_of(s->program, outcome->status), "%.*s", STR_ARG(outcome->text));
     else
         (void)!script_program_link(s->program, &error);
     finish(s, &error);

@@ -14,9 +14,10 @@
 #include "http/client/http_client.h"
 #include "http/fetch/fetch_curl.h"
 #include "http/fetch/fetch_proxy.h"
+#include "http/fetch/fetch_redirect.h"
 #include "http/fetch/fetch_url.h"
+#include "http/fetch/fetch_websocket.h"
 #include "http/tls/tls_client_config.h"
-#include "http/websocket_key.h"
 #include "io/loop.h"
 #include "io/timeout.h"
 
@@ -176,11 +177,6 @@ static void fail(struct fetch *f, const char *what, const char *detail)
 
 /* Redirects. */
 
-static bool is_redirect(uint16_t status)
-{
-    return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
-}
-
 /* Discards the rest of an unwanted response, if it is short. */
 static void on_drained(struct exchange *x, struct str data)
 {
@@ -208,35 +204,6 @@ static void drain(struct exchange *x)
     exchange_grant(x, DRAIN_MAX);
 }
 
-static void remove_headers(struct http_headers *fields, const struct str *names, size_t n)
-{
-    for (size_t i = 0; i < n; i++)
-        (void)http_head_remove(fields, names[i]);
-}
-
-/* Fetch standard, "HTTP-redirect fetch", steps 12 to 14; Cookie too, since modules set it
- * themselves. */
-static void rewrite_for_redirect(struct fetch *f, uint16_t status, bool same_origin)
-{
-    static const struct str body_headers[] = {
-        {"content-encoding", 16}, {"content-language", 16}, {"content-location", 16},
-        {"content-type", 12},     {"content-length", 14},
-    };
-    static const struct str origin_headers[] = {
-        {"authorization", 13}, {"proxy-authorization", 19}, {"cookie", 6}, {"host", 4}};
-    struct fetch_request *q = &f->request;
-    const bool post = str_eq(q->method, STR("POST"));
-    const bool reads = str_eq(q->method, STR("GET")) || str_eq(q->method, STR("HEAD"));
-    if (((status == 301 || status == 302) && post) || (status == 303 && !reads)) {
-        q->method = STR("GET");
-        q->has_body = false;
-        buf_finish(&f->body);
-        remove_headers(&q->fields, body_headers, ARRAY_LEN(body_headers));
-    }
-    if (!same_origin)
-        remove_headers(&q->fields, origin_headers, ARRAY_LEN(origin_headers));
-}
-
 static void follow(struct fetch *f, uint16_t status, struct str location)
 {
     struct fetch_url next;
@@ -255,7 +222,9 @@ static void follow(struct fetch *f, uint16_t status, struct str location)
         return;
     }
     f->redirects++;
-    rewrite_for_redirect(f, status, fetch_url_same_origin(&f->url, &next));
+    fetch_redirect_rewrite(&f->request, status, &f->url, &next);
+    if (!f->request.has_body)
+        buf_finish(&f->body);
     if (f->request.has_body && f->body_dropped) {
         fail(f, "a redirect needs the request body again", "a streamed body is kept up to 1 MiB");
         return;
@@ -298,24 +267,10 @@ static bool choose_coding(struct fetch *f, struct http_head *head)
     return weaken_etag(&f->arena, &head->headers);
 }
 
-/* Returns true if a 101 completes the handshake (RFC 6455 section 4.1). */
-static bool accepts_websocket(const struct fetch *f, const struct http_head *head)
-{
-    const struct http_header *key =
-        http_head_find_name(&f->request.fields, STR("Sec-WebSocket-Key"));
-    const struct http_header *accept =
-        http_head_find_name(&head->headers, STR("Sec-WebSocket-Accept"));
-    char expected[WEBSOCKET_ACCEPT_SIZE];
-    websocket_key_accept(key->value, expected);
-    return str_eq_nocase(head->upgrade, STR("websocket")) && accept != NULL &&
-           str_eq(accept->value, str_of(expected)) &&
-           http_head_find_name(&head->headers, STR("Sec-WebSocket-Extensions")) == NULL;
-}
-
 static void open_websocket(struct fetch *f, const struct http_head *head)
 {
     struct exchange *x = f->x;
-    if (!accepts_websocket(f, head)) {
+    if (!fetch_websocket_is_accepted(&f->request.fields, head)) {
         fail(f, "the server's WebSocket handshake is invalid", NULL);
         return;
     }
@@ -346,7 +301,7 @@ static void on_head(struct exchange *x, const struct http_head *head)
         fail(f, "the server sent an unexpected 101 (Switching Protocols)", NULL);
         return;
     }
-    if (is_redirect(head->status) && f->request.redirect != FETCH_MANUAL) {
+    if (fetch_redirect_is_status(head->status) && f->request.redirect != FETCH_MANUAL) {
         const struct http_header *location = http_head_find(&head->headers, HTTP_HEADER_LOCATION);
         if (f->request.redirect == FETCH_ERROR) {
             fail(f, "redirects not allowed", NULL);
@@ -622,21 +577,14 @@ static bool add_default(struct fetch *f, struct str name, struct str value)
            http_head_add(fields, &f->arena, name, value);
 }
 
-/* The headers may be those of a client's handshake, whose key and extensions do not apply. */
 static enum err_code prepare_websocket(struct fetch *f, struct err *e)
 {
-    struct http_headers *fields = &f->request.fields;
     if (f->pool->proxied[f->url.secure] && !fetch_proxy_bypasses(f->url.host)) {
         return err_set(e, ERR_INVALID,
                        "a WebSocket cannot use the environment's HTTP proxy: add %.*s to NO_PROXY",
                        STR_ARG(f->url.host));
     }
-    char *key = arena_alloc(&f->arena, WEBSOCKET_KEY_SIZE);
-    if (key != NULL)
-        websocket_key_generate(key);
-    (void)http_head_remove(fields, STR("Sec-WebSocket-Extensions"));
-    if (key == NULL || !http_head_set(fields, &f->arena, STR("Sec-WebSocket-Key"), str_of(key)) ||
-        !http_head_set(fields, &f->arena, STR("Sec-WebSocket-Version"), STR("13")))
+    if (!fetch_websocket_offer(&f->request.fields, &f->arena))
         return err_set(e, ERR_TOO_LARGE, "the headers are too large");
     return ERR_OK;
 }

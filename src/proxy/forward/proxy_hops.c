@@ -2,6 +2,7 @@
 
 #include "catalog/catalog.h"
 #include "catalog/catalog_route.h"
+#include "http/fetch/fetch_depth.h"
 #include "proxy/client_ip.h"
 #include "proxy/forward/proxy_headers.h"
 #include "proxy/proxy_error.h"
@@ -25,6 +26,15 @@ bool proxy_hops_is_loop(const struct proxy_request *r)
                 return true;
     }
     return false;
+}
+
+enum proxy_action proxy_hops_check_fetches(struct proxy_request *r)
+{
+    if (fetch_depth_of(&r->down->request->headers) < FETCH_DEPTH_MAX)
+        return PROXY_NEXT;
+    return proxy_error_reject(
+        r, PROXY_CODE_LOOP_DETECTED,
+        "loop detected: modules have fetched their own host 16 times in a row", no_detail);
 }
 
 static enum proxy_action respond(struct proxy_request *r, struct str allow, struct str type,

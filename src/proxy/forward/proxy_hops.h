@@ -12,6 +12,10 @@ enum proxy_action proxy_hops_check(struct proxy_request *r);
  * CDN-Loop, which intermediaries must preserve. */
 bool proxy_hops_is_loop(const struct proxy_request *r);
 
+/* Rejects a request that is too deep in a chain of modules that fetch their own host. Call it before
+ * a module runs. */
+enum proxy_action proxy_hops_check_fetches(struct proxy_request *r);
+
 /* Returns true if the target is "*". The parser allows that only for OPTIONS
  * (codec/http/http1.h). */
 static inline bool proxy_hops_is_asterisk_form(const struct proxy_request *r)

@@ -8,6 +8,7 @@
 #include "proxy/modules/module_retry.h"
 #include "proxy/observe/proxy_trace.h"
 #include "proxy/proxy_error.h"
+#include "proxy/proxy_state.h"
 
 enum { ERROR_TEXT_MAX = 4096 };
 
@@ -145,6 +146,7 @@ enum proxy_action module_call_failed(struct proxy_request *r, enum proxy_code co
     case SCRIPT_THREW:
         if (r->modules->shortage != SCRIPT_SHORTAGE_NONE)
             return fail_by_shortage(r, &f);
+        proxy_state_adjust_failure(r, proxy_state_cause(r, r->program), &f);
         break;
     }
     return module_error_fail(r, &f);

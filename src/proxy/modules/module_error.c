@@ -6,7 +6,6 @@
 #include "proxy/modules/module_canary.h"
 #include "proxy/observe/proxy_trace.h"
 #include "proxy/proxy_error.h"
-#include "proxy/proxy_state.h"
 
 /* Removes the leading source location from *text and returns it. If it lies in a module that the
  * failed one imports, that module becomes the file. A load error names its module only in the
@@ -70,10 +69,8 @@ void module_error_record(struct proxy_request *r, const struct proxy_failure *f)
     node_logs_write(node_segment_logs(o->node), o->worker, &line);
 }
 
-enum proxy_action module_error_fail(struct proxy_request *r, const struct proxy_failure *failure)
+enum proxy_action module_error_fail(struct proxy_request *r, const struct proxy_failure *f)
 {
-    struct proxy_failure f = *failure;
-    proxy_state_adjust_failure(r, &f);
-    module_error_record(r, &f);
-    return proxy_error_fail(r, &f);
+    module_error_record(r, f);
+    return proxy_error_fail(r, f);
 }

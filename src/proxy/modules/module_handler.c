@@ -5,6 +5,7 @@
 #include "policy/policy_caller.h"
 #include "proxy/client_country.h"
 #include "proxy/client_ip.h"
+#include "proxy/forward/proxy_hops.h"
 #include "proxy/forward/proxy_mtls.h"
 #include "proxy/modules/handler_cache.h"
 #include "proxy/modules/module_breaker.h"
@@ -13,11 +14,13 @@
 #include "proxy/modules/proxy_modules.h"
 #include "proxy/observe/proxy_trace.h"
 #include "proxy/proxy_error.h"
+#include "proxy/proxy_state.h"
 #include "script/script_reload.h"
 
 enum { ERROR_TEXT_MAX = 4096, SPARE_HEADERS = 8 };
 
-static enum proxy_action fail(struct module_handler *h, struct str detail, enum script_limit limit)
+static enum proxy_action fail(struct module_handler *h, struct str detail, enum script_limit limit,
+                              enum err_code cause)
 {
     struct proxy_request *r = h->request;
     const bool is_auth = h->config->function == SCRIPT_AUTHENTICATE;
@@ -33,12 +36,18 @@ static enum proxy_action fail(struct module_handler *h, struct str detail, enum 
         detail.len = ERROR_TEXT_MAX;
     if (!arena_copy(&r->down->arena, detail, &f.detail))
         f.detail.len = 0;
+    proxy_state_adjust_failure(r, cause, &f);
     return module_error_fail(r, &f);
+}
+
+static enum proxy_action fail_to_load(struct module_handler *h, const struct err *e)
+{
+    return fail(h, str_of(e->msg), script_limit_of_link_error(e->code), e->code);
 }
 
 enum proxy_action module_handler_fail(struct module_handler *h, struct str detail)
 {
-    return fail(h, detail, SCRIPT_LIMIT_COUNT);
+    return fail(h, detail, SCRIPT_LIMIT_COUNT, ERR_INVALID);
 }
 
 static void wake(struct proxy_request *r)
@@ -56,11 +65,13 @@ static enum proxy_action acquire(struct module_handler *h, struct catalog_handle
 {
     struct proxy_request *r = h->request;
     struct err e __attribute__((uninitialized));
-    enum proxy_action action = PROXY_NEXT;
+    enum proxy_action action = proxy_hops_check_fetches(r);
+    if (action != PROXY_NEXT)
+        return action;
     struct script_program *program =
         catalog_handler_link(config, r->proxy->catalog, r->route->model, &e);
     if (program == NULL)
-        return fail(h, str_of(e.msg), script_limit_of_link_error(e.code));
+        return fail_to_load(h, &e);
     if (module_breaker_reject_program(r, config->fingerprint, &h->probe, &action))
         return action;
     const uint32_t retry_after_s = script_program_admit(program);
@@ -94,8 +105,7 @@ enum proxy_action module_handler_link(struct module_handler *h, struct proxy_req
         return PROXY_SUSPEND;
     }
     const struct err *why = script_start_error(h->program);
-    return why != NULL ? fail(h, str_of(why->msg), script_limit_of_link_error(why->code))
-                       : PROXY_NEXT;
+    return why != NULL ? fail_to_load(h, why) : PROXY_NEXT;
 }
 
 bool module_handler_begin(struct module_handler *h, const struct http_headers *headers)
@@ -175,7 +185,8 @@ enum proxy_action module_handler_await(struct module_handler *h, struct str chal
         module_breaker_enable(r, h->probe);
     h->probe = 0;
     if (o->status != SCRIPT_OK)
-        return fail(h, o->text, o->limit);
+        return fail(h, o->text, o->limit,
+                    o->status == SCRIPT_THREW ? proxy_state_cause(r, h->program) : ERR_INVALID);
     return h->x.rejection != NULL ? module_reject_fail(r, &h->x, o, challenge) : PROXY_NEXT;
 }
 

@@ -3,11 +3,13 @@
 #include "catalog/catalog.h"
 #include "catalog/catalog_route.h"
 #include "policy/policy.h"
+#include "proxy/forward/proxy_hops.h"
 #include "proxy/modules/module_breaker.h"
 #include "proxy/modules/module_call.h"
 #include "proxy/modules/module_canary.h"
 #include "proxy/modules/module_error.h"
 #include "proxy/proxy_error.h"
+#include "proxy/proxy_state.h"
 #include "script/script_reload.h"
 
 static enum proxy_action fail_to_load(struct proxy_request *r, const struct err *e)
@@ -27,6 +29,7 @@ static enum proxy_action fail_to_load(struct proxy_request *r, const struct err 
     };
     if (!arena_copy(&r->down->arena, str_of(e->msg), &f.detail))
         f.detail.len = 0;
+    proxy_state_adjust_failure(r, e->code, &f);
     return module_error_fail(r, &f);
 }
 
@@ -119,6 +122,9 @@ enum proxy_action proxy_program_link(struct proxy_request *r)
 {
     if (r->modules != NULL)
         return proxy_program_wait(r);
+    const enum proxy_action checked = proxy_hops_check_fetches(r);
+    if (checked != PROXY_NEXT)
+        return checked;
     struct script_program *retained = r->program; /* released with the request if it fails here */
     struct script_program *program = retained;
     uint64_t probe = 0;

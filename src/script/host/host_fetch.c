@@ -12,6 +12,7 @@
 #include "base/utf8.h"
 #include "http/exchange.h"
 #include "http/fetch/fetch.h"
+#include "http/fetch/fetch_depth.h"
 #include "http/websocket.h"
 #include "script/host/host_body.h"
 #include "script/host/host_groups.h"
@@ -303,6 +304,16 @@ static bool add_trace_headers(const struct script_run *r, struct arena *a, struc
            (add_copy(q, a, STR("traceparent"), parent) && add_copy(q, a, STR("tracestate"), state));
 }
 
+/* A subrequest of ctx.fetchRoute() inherits CDN-Loop, and has a depth limit of its own. */
+static bool add_depth(const struct script_exchange *x, struct arena *a, struct fetch_request *q)
+{
+    if (x == NULL || q->client != NULL || !fetch_depth_is_needed(q->url, &q->fields, x->host))
+        return true;
+    const struct http_headers *received =
+        x->client_headers != NULL ? x->client_headers : &x->request_headers;
+    return fetch_depth_add(&q->fields, a, fetch_depth_of(received) + 1);
+}
+
 /* The body exists twice: for redirects and retries, and in the connection's send buffer. */
 static bool hold_body(struct host_fetch *h)
 {
@@ -331,7 +342,7 @@ static enum err_code begin(struct host_fetch *h, JSContextRef ctx, const JSValue
     if (q.streams_body)
         q.stream_length = (int64_t)jsvalue_number(ctx, argv[4]);
     if (!arena_copy(a, h->run->program->site.ns, &q.tenant) || !parse_head(ctx, argv[2], a, &q) ||
-        !add_trace_headers(h->run, a, &q)) {
+        !add_trace_headers(h->run, a, &q) || !add_depth(h->run->x, a, &q)) {
         return err_set(e, ERR_TOO_LARGE,
                        "the URL and the headers are too large: at most %d headers, %d bytes",
                        HEADER_COUNT_MAX, REQUEST_BYTES_MAX);

@@ -4,6 +4,7 @@
 #include "script/host/host_groups.h"
 #include "script/jsc/jsvalue.h"
 #include "script/script_pending.h"
+#include "script/script_state_fault.h"
 #include "script/vm_entry.h"
 
 /* A state request. It lives until its result arrives, which may be after its run has ended. */
@@ -49,6 +50,8 @@ static void on_result(void *user, struct str result, const struct err *error)
         destroy(s);
         return;
     }
+    if (error != NULL)
+        script_state_fault_note(s->run->program, error);
     struct script_vm *vm = s->run->vm;
     if (vm->entry == NULL) {
         settle(s, text, error == NULL);
@@ -167,6 +170,7 @@ static JSValueRef state_sync(JSContextRef ctx, JSObjectRef function, JSObjectRef
         result = jsvalue_text(ctx, STR("null")); /* a missing collection has no documents */
     else
         result = jsvalue_throw(ctx, exception, "%s", e.msg);
+    script_state_fault_note(vm->entry->program, &e);
     buf_finish(&out);
     free(args);
     free(module);

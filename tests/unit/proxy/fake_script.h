@@ -9,6 +9,7 @@
 #include "script/host/host_pubsub_events.h"
 #include "script/script_clock.h"
 #include "script/script_reload.h"
+#include "script/script_state_fault.h"
 #include "testing.h"
 
 typedef void (*fake_function)(struct script_exchange *x, struct script_outcome *o);
@@ -363,6 +364,12 @@ void script_finish_begin(struct script_run *r, struct str outcome, void (*releas
 bool host_pubsub_events_are_open(const struct script_run *r)
 {
     (void)r;
+    return false;
+}
+
+bool script_state_fault_is_set(const struct script_program *p)
+{
+    (void)p;
     return false;
 }
 
