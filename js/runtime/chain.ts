@@ -18,6 +18,7 @@ import { Upstream } from "./upstream";
 import { runEvent } from "./watch_events";
 import { isRequest } from "./web/request";
 import { isFalseResponse, isResponse } from "./web/response";
+import { webSockets } from "./websocket_hook";
 
 const REVERSED: readonly boolean[] = [false, false, true, true, false];
 
@@ -212,7 +213,10 @@ class Call {
     }
 
     private resume(value: unknown): void {
-        if (!this.isOn()) return;
+        if (!this.isOn()) {
+            if (isResponse(value) && value.status === 101) webSockets().abandon(value.webSocket);
+            return;
+        }
         try {
             if (this.chain[this.next - 1]?.mustRespond === true) requireResponse(value);
             const first = value === undefined ? undefined : apply(this.kind, this.ctx, value, this.chain[this.next - 1] as Link);

@@ -8,9 +8,12 @@ export interface WebSockets {
     ofService(handle: number, url: string, protocol: string): object;
     // Connects the socket of a returned Response to the request's client.
     respond(handle: number, socket: object): void;
+    // The socket of a returned Response gets no client, because that has left. The other end of its pair closes.
+    abandon(socket: object | null): void;
     // upstream().watchMessages(). relay is the result of the request's previous call, if any.
     watch(handle: number, options: unknown, relay: object | undefined): object;
     // Calls back once the socket has a connection of the host, after the messages that were sent before.
+    // If it closes first, the ID is 0.
     whenConnected(socket: object, callback: (handle: number, id: number) => void): void;
 }
 

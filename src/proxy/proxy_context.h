@@ -22,7 +22,7 @@ struct handler_cache;
 struct host_pattern;
 struct http_client;
 struct loop;
-struct module_websockets;
+struct module_restarts;
 struct node_series;
 struct proxy_request;
 struct script_stream_ops;
@@ -78,7 +78,7 @@ struct proxy {
     void *policy_slots[POLICY_TYPES_MAX];  /* by id: policy_type.worker_create */
     struct fetch_pool *fetch_pool;         /* for identity providers; created on first use */
     struct handler_cache *handler_cache;   /* created on first use */
-    struct module_websockets *websockets;  /* likewise */
+    struct module_restarts *restarts;      /* likewise */
     struct node_series *series;            /* per-route statistics; NULL: disabled */
     const _Atomic uint32_t *active_traces; /* node_traces_active(); never NULL */
     uint32_t recordings;                   /* requests that are being recorded for them */

@@ -16,9 +16,14 @@ export const implementation: WebSockets = {
 
     respond(handle, socket) {
         const channel = takeChannel(socket as WebSocket);
-        if (channel instanceof PairEnd) channel.replaceWith(Connection.toClient(handle));
+        if (channel instanceof PairEnd) channel.replaceWith(() => Connection.toClient(handle));
         else if (channel instanceof Connection) new Relay(Connection.toClient(handle), channel);
         else if ((channel as ServiceChannel).handle !== handle) throw new TypeError("the WebSocket belongs to another request");
+    },
+
+    abandon(socket) {
+        const channel = socket === null ? undefined : channelOf(socket as WebSocket);
+        if (channel instanceof PairEnd) channel.abandon();
     },
 
     watch(handle, options, previous) {

@@ -3,7 +3,7 @@
 
 import { bindCallback } from "../async_context";
 import type { Bytes } from "../host";
-import type { Channel, Ending, Message, Receiver } from "./channel";
+import { LOST, type Channel, type Ending, type Message, type Receiver } from "./channel";
 
 function copyOf(data: Bytes): Message {
     if (typeof data === "string") return data.toWellFormed();
@@ -30,7 +30,15 @@ export class PairEnd implements Channel {
     }
 
     // Puts a connection in the place of this end, which was not started.
-    replaceWith(connection: Channel): void {
+    replaceWith(connect: () => Channel): void {
+        let connection;
+        try {
+            if (this.#waiters?.length) throw new TypeError("the returned WebSocket is subscribed to a topic: subscribe the other end of the pair");
+            connection = connect();
+        } catch (error) {
+            this.abandon();
+            throw error;
+        }
         const peer = this.#peer;
         this.#peer = undefined;
         for (const item of this.#inbox.splice(0))
@@ -64,11 +72,23 @@ export class PairEnd implements Channel {
     }
 
     close(code: number, reason: string): void {
-        const peer = this.#peer;
         this.#connection?.close(code, reason);
+        this.#end({ code, reason, wasClean: true });
+    }
+
+    // This end was returned, but will get no connection.
+    abandon(): void {
+        this.#end(LOST);
+    }
+
+    #end(ending: Ending): void {
+        const peer = this.#peer;
         if (peer === undefined) return;
         this.#peer = peer.#peer = undefined;
-        for (const end of [peer, this]) end.#receive({ code, reason, wasClean: true });
+        for (const end of [peer, this]) {
+            end.#receive(ending);
+            for (const waiter of end.#waiters?.splice(0) ?? []) waiter(0, 0);
+        }
     }
 
     queued(): number {
@@ -77,6 +97,7 @@ export class PairEnd implements Channel {
 
     whenConnected(callback: (handle: number, id: number) => void): void {
         if (this.#connection !== undefined) this.#connection.whenConnected(callback);
+        else if (this.#peer === undefined) callback(0, 0);
         else (this.#waiters ??= []).push(callback);
     }
 }

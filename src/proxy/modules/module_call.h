@@ -8,6 +8,7 @@
 #include "script/script.h"
 
 struct module_events;
+struct module_restart;
 struct module_retry;
 struct module_websocket;
 
@@ -27,6 +28,7 @@ struct proxy_modules {
     struct module_retry *saved;                /* NULL: the modules never retry */
     struct module_events *events;              /* NULL: the response is not watched */
     struct module_websocket *websocket;        /* NULL: they use none of the request's */
+    struct module_restart *event_stream;       /* NULL: the response carries none */
     struct script_outcome outcome;
     enum script_shortage shortage; /* of that call */
     /* See module_memory.h. */

@@ -17,6 +17,7 @@
 #include "proxy/modules/module_call.h"
 #include "proxy/modules/module_credential.h"
 #include "proxy/modules/module_error.h"
+#include "proxy/modules/module_event_stream.h"
 #include "proxy/modules/module_headers.h"
 #include "proxy/modules/module_memory.h"
 #include "proxy/modules/module_retry.h"
@@ -25,7 +26,6 @@
 #include "proxy/modules/proxy_modules.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_policy.h"
-#include "script/host/host_pubsub_events.h"
 
 static bool open_body(void *user, enum script_side side)
 {
@@ -138,8 +138,8 @@ static void write_chunk(void *user, struct str data)
     struct proxy_flow *f = &r->flow;
     if (r->step != PROXY_STREAM)
         return;
-    if (r->modules->websocket == NULL && r->run != NULL && host_pubsub_events_are_open(r->run))
-        module_websocket_track_events(r);
+    if (r->modules->event_stream == NULL)
+        module_event_stream_track(r);
     f->credit -= data.len < f->credit ? data.len : f->credit;
     proxy_grpc_send(r, data);
     if (f->credit == 0)

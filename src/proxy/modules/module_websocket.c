@@ -4,11 +4,8 @@
 
 #include <stdlib.h>
 
-#include "base/hmap.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "base/vec.h"
-#include "catalog/catalog_canary.h"
 #include "catalog/catalog_route.h"
 #include "http/websocket.h"
 #include "http/websocket_key.h"
@@ -18,155 +15,16 @@
 #include "proxy/forward/proxy_tunnel.h"
 #include "proxy/modules/module_call.h"
 #include "proxy/modules/module_error.h"
-#include "proxy/modules/module_stream.h"
+#include "proxy/modules/module_restart.h"
 #include "proxy/proxy_error.h"
-#include "script/script_reload.h"
-
-/* Clients that are told to reconnect do so at once. So the connections close in batches, which
- * together take at most BATCHES * BATCH_INTERVAL_MS. */
-enum { CHECK_INTERVAL_MS = 1000, BATCH_INTERVAL_MS = 100, BATCHES = 30, BATCH_MIN = 100 };
 
 struct module_websocket {
+    struct module_restart restart; /* tracks it while it is open */
     struct proxy_request *request;
-    struct websocket *client;   /* held; may be NULL */
-    struct websocket *upstream; /* likewise */
-    struct group *group;        /* NULL: it is not open, or was told to reconnect */
-    struct ilist_node node;
+    struct websocket *client;                   /* held; may be NULL */
+    struct websocket *upstream;                 /* likewise */
     const struct exchange_events *proxy_events; /* of the client's exchange; NULL: not replaced */
-    bool is_event_stream;
 };
-
-/* The open WebSockets of one program, or its event streams. It is never empty. */
-struct group {
-    struct hmap_node node;
-    uintptr_t key; /* the program's address; plus one for event streams */
-    struct ilist members;
-    size_t count;
-};
-
-struct module_websockets {
-    struct proxy *proxy;
-    struct hmap groups;
-    size_t batch; /* 0: the last check left nothing to close */
-    struct timeout timer;
-};
-
-/* --- restarts --- */
-
-static bool is_outdated(const struct proxy_request *r)
-{
-    if (!catalog_route_is_current(r->route) || script_reload_is_needed(r->program))
-        return true;
-    const struct catalog_route *route = r->held != NULL ? r->route->early : r->route;
-    return route == NULL ||
-           (route->program != r->program && (!route->is_canary_resolved || route->canary == NULL ||
-                                             route->canary->program != r->program));
-}
-
-static void close_both(const struct module_websocket *w, uint16_t code, struct str reason)
-{
-    websocket_close(w->client, code, reason);
-    if (w->upstream != NULL)
-        websocket_close(w->upstream, WEBSOCKET_GOING_AWAY, reason);
-}
-
-static void leave_group(struct module_websocket *w)
-{
-    struct group *g = w->group;
-    w->group = NULL;
-    ilist_remove(&w->node);
-    if (g == NULL || --g->count > 0)
-        return;
-    hmap_remove(&w->request->proxy->websockets->groups, &g->node);
-    free(g);
-}
-
-static struct module_websocket *first_of(const struct group *g)
-{
-    return container_of(g->members.head.next, struct module_websocket, node);
-}
-
-static void on_check(struct timeout *t)
-{
-    struct module_websockets *all = container_of(t, struct module_websockets, timer);
-    const size_t batch = all->batch > 0 ? all->batch : BATCH_MIN;
-    struct {
-        VEC_OF(struct module_websocket *);
-    } closing = {0};
-    size_t due = 0;
-    hmap_for_each (n, &all->groups) {
-        const struct group *g = container_of(n, struct group, node);
-        const bool is_restarting = all->proxy->is_draining && !first_of(g)->is_event_stream;
-        if (!is_restarting && !is_outdated(first_of(g)->request))
-            continue;
-        due += g->count;
-        for (struct ilist_node *m = g->members.head.next;
-             m != &g->members.head && closing.n < batch; m = m->next)
-            vec_push(&closing, container_of(m, struct module_websocket, node));
-    }
-    for (size_t i = 0; i < closing.n; i++) {
-        leave_group(closing.v[i]);
-        if (closing.v[i]->is_event_stream)
-            module_stream_flow.disconnect(closing.v[i]->request);
-        else
-            close_both(closing.v[i], WEBSOCKET_RESTART, STR("restarting"));
-    }
-    vec_finish(&closing);
-    all->batch = due <= batch ? 0 : due / BATCHES > batch ? due / BATCHES : batch;
-    if (all->groups.count > 0)
-        timeout_set(t, all->batch > 0 ? BATCH_INTERVAL_MS : CHECK_INTERVAL_MS);
-}
-
-static struct group *group_of(struct module_websockets *all, uintptr_t key)
-{
-    struct hmap_node *n = hmap_get(&all->groups, (struct str){(char *)&key, sizeof(key)});
-    if (n != NULL)
-        return container_of(n, struct group, node);
-    struct group *g = mem_alloc(sizeof(*g));
-    g->key = key;
-    ilist_init(&g->members);
-    hmap_add(&all->groups, &g->node, (struct str){(char *)&g->key, sizeof(key)});
-    return g;
-}
-
-static void join_group(struct module_websocket *w)
-{
-    struct proxy *p = w->request->proxy;
-    if (p->websockets == NULL) {
-        p->websockets = mem_alloc(sizeof(*p->websockets));
-        p->websockets->proxy = p;
-        timeout_init(&p->websockets->timer, p->loop, on_check);
-    }
-    w->group = group_of(p->websockets, (uintptr_t)w->request->program + w->is_event_stream);
-    w->group->count++;
-    ilist_push(&w->group->members, &w->node);
-    if (!timeout_is_set(&p->websockets->timer))
-        timeout_set(&p->websockets->timer, CHECK_INTERVAL_MS);
-}
-
-void module_websocket_track_events(struct proxy_request *r)
-{
-    struct module_websocket *w = mem_alloc(sizeof(*w));
-    r->modules->websocket = w;
-    w->request = r;
-    w->is_event_stream = true;
-    join_group(w);
-}
-
-void module_websocket_drain(struct proxy *p)
-{
-    if (p->websockets != NULL)
-        timeout_set(&p->websockets->timer, BATCH_INTERVAL_MS);
-}
-
-void module_websocket_stop(struct proxy *p)
-{
-    if (p->websockets == NULL)
-        return;
-    timeout_finish(&p->websockets->timer);
-    hmap_finish(&p->websockets->groups);
-    free(p->websockets);
-}
 
 /* --- the handshake --- */
 
@@ -320,6 +178,18 @@ static void on_done(struct exchange *x)
     events->on_done(x);
 }
 
+static void close_both(const struct module_websocket *w, uint16_t code, struct str reason)
+{
+    websocket_close(w->client, code, reason);
+    if (w->upstream != NULL)
+        websocket_close(w->upstream, WEBSOCKET_GOING_AWAY, reason);
+}
+
+static void restart(struct proxy_request *r)
+{
+    close_both(r->modules->websocket, WEBSOCKET_RESTART, STR("restarting"));
+}
+
 void module_websocket_open(struct proxy_request *r)
 {
     static const struct exchange_events events = {
@@ -329,10 +199,11 @@ void module_websocket_open(struct proxy_request *r)
         .on_reset = on_reset,
         .on_done = on_done,
     };
+    static const struct module_restart_kind kind = {.close = restart, .closes_on_drain = true};
     struct module_websocket *w = r->modules->websocket;
     w->proxy_events = r->down->events;
     r->down->events = &events;
-    join_group(w);
+    module_restart_track(&w->restart, r, &kind);
     websocket_attach(w->client, r->down);
 }
 
@@ -381,7 +252,7 @@ void module_websocket_finish(struct proxy_request *r)
     struct module_websocket *w = r->modules->websocket;
     r->modules->websocket = NULL;
     r->flow.is_websocket = false;
-    leave_group(w);
+    module_restart_untrack(&w->restart);
     if (w->proxy_events != NULL)
         r->down->events = w->proxy_events;
     if (w->client != NULL) {

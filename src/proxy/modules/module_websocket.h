@@ -2,8 +2,7 @@
  * request whose modules take neither keeps the byte tunnel (proxy/forward/proxy_tunnel.h).
  *
  * The request and its run last as long as the client's connection. That closes with 1012 when the
- * worker drains, or when the route no longer runs the request's program. The latter
- * also ends the event streams of dgate/pubsub, so they are tracked here too. */
+ * worker drains, or when the route no longer runs the request's program (module_restart.h). */
 #ifndef PROXY_MODULES_MODULE_WEBSOCKET_H
 #define PROXY_MODULES_MODULE_WEBSOCKET_H
 
@@ -30,17 +29,7 @@ enum proxy_action module_websocket_relay(struct proxy_request *r);
 bool module_websocket_describe(const struct proxy_request *r, struct arena *a, struct str *ret)
     __attribute__((warn_unused_result));
 
-/* Aborts the response, which streams the events of a subscription, once the route no longer runs
- * the request's program. Requires that r->modules->websocket is NULL. */
-void module_websocket_track_events(struct proxy_request *r);
-
 /* Ends the request's use of both connections. Requires r->modules->websocket. */
 void module_websocket_finish(struct proxy_request *r);
-
-/* Begins to close the connections of a proxy that is draining. */
-void module_websocket_drain(struct proxy *p);
-
-/* Frees p->websockets. */
-void module_websocket_stop(struct proxy *p);
 
 #endif

@@ -17,6 +17,7 @@
 #include "proxy/modules/module_bodies.h"
 #include "proxy/modules/module_breaker.h"
 #include "proxy/modules/module_call.h"
+#include "proxy/modules/module_event_stream.h"
 #include "proxy/modules/module_events.h"
 #include "proxy/modules/module_finish.h"
 #include "proxy/modules/module_memory.h"
@@ -352,6 +353,8 @@ enum proxy_action proxy_modules_error_handler(struct proxy_request *r)
     if (r->run == NULL || !proxy_request_has_function(r, SCRIPT_ERROR_HANDLER))
         return proxy_request_jump(r, PROXY_ERROR);
     assert(r->modules != NULL);
+    if (r->modules->websocket != NULL) /* the handler may return a WebSocket of its own */
+        module_websocket_finish(r);
     if (r->attempt.url != NULL)
         r->modules->x.upstream_url = r->attempt.url->text;
     r->modules->x.error_code = proxy_code_name(r->failure.code);
@@ -419,6 +422,8 @@ void proxy_modules_finish(struct proxy_request *r)
         proxy_endpoint_finish(r);
     if (m->websocket != NULL)
         module_websocket_finish(r);
+    if (m->event_stream != NULL)
+        module_event_stream_finish(r);
     module_breaker_on_response(r);
     ilist_remove(&m->waiter.node);
     proxy_modules_end(r);

@@ -16,9 +16,9 @@
 #include "proxy/downstream/proxy_access.h"
 #include "proxy/forward/proxy_concurrency.h"
 #include "proxy/modules/handler_cache.h"
+#include "proxy/modules/module_restart.h"
 #include "proxy/modules/module_stream.h"
 #include "proxy/modules/module_subrequest.h"
-#include "proxy/modules/module_websocket.h"
 #include "proxy/pipeline/proxy_events.h"
 #include "proxy/proxy_context.h"
 #include "proxy/proxy_policy.h"
@@ -84,7 +84,7 @@ void proxy_destroy(struct proxy *p)
     assert(p->stats.active == 0);
     fetch_pool_destroy(p->fetch_pool);
     handler_cache_destroy(p->handler_cache);
-    module_websocket_stop(p);
+    module_restart_stop(p);
     proxy_concurrency_finish(p);
     proxy_lease_finish(&p->leases);
     proxy_timer_finish(&p->timers);
@@ -98,7 +98,7 @@ void proxy_destroy(struct proxy *p)
 void proxy_drain(struct proxy *p)
 {
     p->is_draining = true;
-    module_websocket_drain(p);
+    module_restart_drain(p);
 }
 
 void proxy_handle(void *user, struct exchange *x)

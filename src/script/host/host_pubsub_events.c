@@ -152,6 +152,14 @@ bool host_pubsub_events_are_open(const struct script_run *r)
     return count_streams(r) > 0;
 }
 
+void host_pubsub_events_end(struct script_run *r)
+{
+    ilist_for_each_safe (n, next, &r->pending) {
+        if (container_of(n, struct script_pending, node)->kind == &kind)
+            destroy(container_of(n, struct events, pending.node));
+    }
+}
+
 /* eventsOpen(handle, retryMs): the stream's ID */
 static JSValueRef events_open(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                               const JSValueRef argv[], JSValueRef *exception)

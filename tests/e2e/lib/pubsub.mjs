@@ -11,6 +11,7 @@ export const SOURCE = `import { eventStream, publish, subscribe, unsubscribe } f
         const url = new URL(request.url), topics = url.searchParams.getAll("topic");
         if (url.pathname === "/events") return eventStream(topics, { headers, ...JSON.parse(url.searchParams.get("options")) });
         if (url.pathname === "/wrapped") return new Response(eventStream(topics).body, { headers });
+        if (url.pathname === "/cloned") return eventStream(topics, { headers }).clone();
         if (url.pathname === "/piped") return new Response(eventStream(topics).body.pipeThrough(new TransformStream()), { headers });
         if (url.pathname === "/socket") {
             const { 0: client, 1: server } = new WebSocketPair();
@@ -21,6 +22,7 @@ export const SOURCE = `import { eventStream, publish, subscribe, unsubscribe } f
                 if (verb === "say") publish(topic, text, { except: server });
                 else (verb === "join" ? subscribe : unsubscribe)(server, topic), server.send("done");
             });
+            if (url.searchParams.has("bye")) server.addEventListener("close", () => publish(topics[0], "bye " + server.readyState, { except: server }));
             if (url.searchParams.has("early")) publish(topics[0], "early"), await new Promise((done) => setTimeout(done, 5));
             return new Response(null, { status: 101, webSocket: client, headers });
         }

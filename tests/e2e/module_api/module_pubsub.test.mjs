@@ -169,6 +169,42 @@ test('a change of its module or route disconnects an event stream, and other cha
     await closeAll(other);
 });
 
+test("a change of the namespace's policies disconnects subscribers, and a change of its tags does not", async () => {
+    await addNamespace(gateway, ['tagged', 'guarded'], SOURCE);
+    const [stay, leave] = await Promise.all(['tagged', 'guarded'].map((ns) => Promise.all([connect(gateway, '/socket?topic=x', ns), listen(gateway, '/events?topic=x', ns)])));
+    await gateway.put('namespace', { name: 'tagged', tags: ['x'] });
+    await gateway.put('namespace', { name: 'guarded', policies: { access: { deny: ['127.0.0.1/32'] } } });
+    await until('they are disconnected', () => leave.every((client) => client.ended));
+    assert.deepEqual(leave.map((client) => client.ended), [1012, 'aborted']);
+    await publish(gateway, { topic: 'x', data: 'still here' }, 'tagged');
+    await received(stay, 1);
+    await closeAll(stay);
+});
+
+test('an event stream with an unread clone ends with its request', async () => {
+    const client = await listen(gateway, '/cloned?topic=x');
+    await publish(gateway, { topic: 'x', data: 'm' });
+    await received(client, 1);
+    await closeAll(client);
+});
+
+test('a close listener can publish, however the client has left', async () => {
+    const [stays, closes, vanishes] = await Promise.all(['', '&bye', '&bye'].map((more) => connect(gateway, `/socket?topic=x${more}`)));
+    closes.socket.close();
+    vanishes.socket.terminate();
+    await received(stays, 2);
+    assert.deepEqual(stays.messages, ['bye 3', 'bye 3']);
+    await closeAll(stays);
+});
+
+test('empty and ill-formed strings arrive as valid text', async () => {
+    const clients = [await connect(gateway, '/socket?topic=x'), await listen(gateway, '/events?topic=x')];
+    await publish(gateway, ['', 'a\ud800b\0c', '\udc00'].map((data) => ({ topic: 'x', data })));
+    await received(clients, 3);
+    for (const client of clients) assert.deepEqual(client.messages, ['', 'a\ufffdb\0c', '\ufffd']);
+    await closeAll(clients);
+});
+
 test('a trace shows the topic, and not the data', async () => {
     const { id } = (await gateway.admin('POST', '/api/v1/traces', { namespace: 'a', route: 'r' })).json.data;
     const trace = await until('a traced request', async () => {

@@ -156,6 +156,33 @@ test('other requests can send, and async listeners finish after a disconnect', a
     b.close();
 });
 
+test('a socket closes if its client has left before the response', async () => {
+    await serve('late', `${ECHO}
+        note("waits");
+        await new Promise((done) => request.signal.addEventListener("abort", done));`);
+    const client = net.connect(gateway.proxyPort, '127.0.0.1');
+    client.write(handshake('/late/a'));
+    await logged('/late/a waits');
+    client.resetAndDestroy();
+    await logged('/late/a closed 1006');
+});
+
+test('a closed pair leaves its topics, and the returned end cannot subscribe', async () => {
+    const subscribing = (body) => `import { subscribe } from "dgate/pubsub"; ${program(body)}`;
+    await gateway.module('topics', subscribing(`
+        for (let i = 0; i < 20; i++) {
+            const [, end] = Object.values(new WebSocketPair());
+            end.accept();
+            subscribe(end, "t");
+            end.close();
+        }
+        subscribe(request.url.endsWith("wrong") ? client : socket, "t");`));
+    await gateway.put('route', { name: 'topics', paths: ['/topics/**'], modules: ['topics'] });
+    (await open('/topics/right')).close();
+    await assert.rejects(open('/topics/wrong'), /500/);
+    await logged('subscribe the other end of the pair');
+});
+
 test('a pair works within a module, and misuse has clear errors', async () => {
     await serve('local', `
         const errors = [];

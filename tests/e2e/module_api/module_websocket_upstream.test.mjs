@@ -109,6 +109,20 @@ test('a retry watches the new connection', async () => {
     socket.close();
 });
 
+test('an errorHandler can return a pair after watchMessages()', async () => {
+    await serve('rescue', watching('{ fromClient: (m) => m + "!" }').replace(/}$/, 'throw new Error("broken"); }') + `
+        export function errorHandler(ctx, error) {
+            const [client, socket] = Object.values(new WebSocketPair());
+            socket.accept();
+            socket.addEventListener("message", (e) => socket.send(e.data + " " + error.code));
+            return new Response(null, { status: 101, webSocket: client });
+        }`);
+    const socket = await open('/rescue/a');
+    assert.equal((await server.sockets.get('/rescue/a').closed)[0], 1001);
+    assert.equal(await socket.ask('m'), 'm response_modifier_failed');
+    socket.close();
+});
+
 test('a misspelled callback and a promise that never settles fail closed', async () => {
     await serve('typo', watching('{ fromclient() {} }'));
     await assert.rejects(open('/typo/a'), /502/);
