@@ -37,18 +37,30 @@ struct usage {
     _Atomic uint64_t mark; /* like inbox.mark, for the owner's records */
 };
 
+/* The union pads the head, because madvise() needs whole pages. _Alignas would promise too much:
+ * mmap() aligns only to the system's page size. */
 struct inbox {
-    pthread_mutex_t lock;
-    _Atomic bool has_lock; /* it is initialized */
-    _Atomic bool is_stuck; /* a wait for the lock has timed out, so nobody waits again */
-    _Atomic bool has_losses;
-    _Atomic uint32_t doorbell;
-    _Atomic uint32_t rung; /* the last generation for which the doorbell was rung */
-    _Atomic uint64_t mark; /* the generation, and below it the bytes of its records */
-    struct usage usage[OWNERS];
-    _Alignas(NODE_INBOXES_ALIGN) _Atomic uint32_t tags[BUCKETS * WAYS];
+    union {
+        struct {
+            pthread_mutex_t lock;
+            _Atomic bool has_lock; /* it is initialized */
+            _Atomic bool is_stuck; /* a wait for the lock has timed out, so nobody waits again */
+            _Atomic bool has_losses;
+            _Atomic uint32_t doorbell;
+            _Atomic uint32_t rung; /* the last generation for which the doorbell was rung */
+            _Atomic uint64_t mark; /* the generation, and below it the bytes of its records */
+            struct usage usage[OWNERS];
+        };
+        char padding[NODE_INBOXES_ALIGN];
+    };
+    _Atomic uint32_t tags[BUCKETS * WAYS];
     char halves[2][NODE_INBOXES_BYTES];
 };
+
+static_assert(offsetof(struct inbox, tags) % NODE_INBOXES_ALIGN == 0 &&
+                  sizeof(struct inbox) % NODE_INBOXES_ALIGN == 0,
+              "the tags and the halves are whole pages");
+static_assert(_Alignof(struct inbox) <= _Alignof(max_align_t), "any page can hold an inbox");
 
 /* The table begins with a flag for each slot, so that a sender touches only open inboxes. */
 static _Atomic bool *open_flag(const struct node_inboxes *t, uint32_t slot)

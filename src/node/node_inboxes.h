@@ -18,7 +18,7 @@
 enum {
     NODE_INBOXES_BYTES = 4 * 1024 * 1024, /* of unread records in an inbox */
     NODE_INBOXES_TOPICS = 256 * 1024,     /* that an inbox can be expected to watch */
-    NODE_INBOXES_ALIGN = 64 * 1024,       /* of the table: the largest page size */
+    NODE_INBOXES_ALIGN = 64 * 1024,       /* of the table's offset: the largest page size */
 };
 
 struct node_inboxes {

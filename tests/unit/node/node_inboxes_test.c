@@ -1,4 +1,5 @@
 #include <sys/mman.h>
+#include <unistd.h>
 
 #include "base/hash.h"
 #include "node/node_inboxes.h"
@@ -12,10 +13,12 @@ static char large[LARGE];
 static int set_up(void **state)
 {
     (void)state;
-    const size_t size = node_inboxes_size(SLOTS) + NODE_INBOXES_ALIGN;
+    const size_t page = (size_t)sysconf(_SC_PAGESIZE);
+    const size_t size = node_inboxes_size(SLOTS) + page;
     char *memory = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     assert_ptr_not_equal(memory, MAP_FAILED);
-    node_inboxes_attach(&table, memory, SLOTS);
+    /* The least alignment that mmap() may return: an odd page. */
+    node_inboxes_attach(&table, memory + ((uintptr_t)memory / page % 2 == 0 ? page : 0), SLOTS);
     node_inboxes_open(&table, 1);
     node_inboxes_open(&table, 2);
     return 0;
