@@ -309,6 +309,7 @@ static void set_client_info(struct h3_stream *s)
     s->x.secure = true;
     s->x.listener_port = c->endpoint->port;
     s->x.server_name = c->tls.server_name;
+    s->x.tls_cipher = c->tls.cipher;
     s->x.lacks_sni = c->tls.server_name == NULL;
     s->x.client_ca = c->tls.ca;
     s->x.certificate = (struct str){c->tls.certificate, c->tls.certificate_len};

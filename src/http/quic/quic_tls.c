@@ -175,6 +175,7 @@ void quic_tls_get_client(struct quic_tls *t, struct quic_tls_client *ret)
     const struct str der = tls_client_certificate(t->tls);
     *ret = (struct quic_tls_client){
         .server_name = name != NULL ? mem_strdup(name) : NULL,
+        .cipher = tls_cipher_name(t->tls),
         .ca = t->tls->client_ca != NULL ? tls_client_ca_ref(t->tls->client_ca) : NULL,
         .certificate = der.len > 0 ? mem_dup(der.p, der.len) : NULL,
         .certificate_len = der.len,

@@ -26,6 +26,7 @@ struct quic_tls {
 /* The facts of a completed handshake, as in struct exchange. */
 struct quic_tls_client {
     char *server_name;
+    const char *cipher; /* never freed */
     struct tls_client_ca *ca;
     char *certificate;
     size_t certificate_len;
