@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/mem.h"
 
@@ -18,14 +19,9 @@ struct h3_body_chunk {
     uint8_t bytes[];
 };
 
-static size_t smaller(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
-
 static void add_chunk(struct h3_body *b, size_t wanted)
 {
-    const size_t size = wanted < CHUNK_MIN ? CHUNK_MIN : smaller(wanted, CHUNK_MAX);
+    const size_t size = wanted < CHUNK_MIN ? CHUNK_MIN : MIN(wanted, CHUNK_MAX);
     struct h3_body_chunk *c = mem_resize(NULL, 1, sizeof(*c) + size);
     *c = (struct h3_body_chunk){.size = size};
     if (b->last != NULL)
@@ -41,7 +37,7 @@ void h3_body_add(struct h3_body *b, struct str data)
     while (data.len > 0) {
         if (b->last == NULL || b->last->len == b->last->size)
             add_chunk(b, data.len);
-        const size_t n = smaller(data.len, b->last->size - b->last->len);
+        const size_t n = MIN(data.len, b->last->size - b->last->len);
         memcpy(b->last->bytes + b->last->len, data.p, n);
         b->last->len += n;
         data = str_skip(data, n);
@@ -54,7 +50,7 @@ size_t h3_body_take(struct h3_body *b, size_t max, uint8_t **ret)
     if (b->next->taken == b->next->len)
         b->next = b->next->next;
     struct h3_body_chunk *c = b->next;
-    const size_t n = smaller(max, c->len - c->taken);
+    const size_t n = MIN(max, c->len - c->taken);
     *ret = c->bytes + c->taken;
     c->taken += n;
     b->unsent -= n;
@@ -79,7 +75,7 @@ void h3_body_acknowledge(struct h3_body *b, size_t n)
     b->unacked -= n;
     while (n > 0) {
         struct h3_body_chunk *c = b->first;
-        const size_t part = smaller(n, c->taken - c->acked);
+        const size_t part = MIN(n, c->taken - c->acked);
         c->acked += part;
         n -= part;
         if (c->acked == c->len)

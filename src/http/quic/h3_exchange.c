@@ -3,6 +3,7 @@
 #include "http/quic/h3_exchange.h"
 
 #include <assert.h>
+#include <sys/param.h>
 
 #include "http/exchange_impl.h"
 #include "http/quic/h3_headers.h"
@@ -22,11 +23,6 @@ static struct h3_stream *of(struct exchange *x)
     return container_of(x, struct h3_stream, x);
 }
 
-static size_t smaller(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
-
 static void set_fault(struct h3_stream *s, const char *detail, uint16_t status)
 {
     h3_stream_set_fault(s, (struct h3_stream_fault){EXCHANGE_PROTOCOL, detail, status});
@@ -43,7 +39,7 @@ uint64_t h3_exchange_error_of(enum exchange_reset_code code)
 static void update_cost(struct h3_stream *s)
 {
     struct http_server_shared *http = s->session->conn->shared->http;
-    const size_t cost = s->out.unacked - smaller(s->out.unacked, http->options->buffer);
+    const size_t cost = s->out.unacked - MIN(s->out.unacked, http->options->buffer);
     http->window_memory = http->window_memory - s->send_cost + cost;
     s->session->send_cost = s->session->send_cost - s->send_cost + cost;
     s->send_cost = cost;
@@ -56,8 +52,8 @@ static size_t flight_room(const struct h3_stream *s)
     const struct http_server_options *o = http->options;
     const size_t held = s->session->send_cost;
     const size_t unused = o->http2_window_memory - http->window_memory;
-    const size_t share = smaller(o->http2_window_max, (unused + held) / BUDGET_PARTS);
-    return o->buffer - smaller(s->out.unacked, o->buffer) + share - smaller(held, share);
+    const size_t share = MIN(o->http2_window_max, (unused + held) / BUDGET_PARTS);
+    return o->buffer - MIN(s->out.unacked, o->buffer) + share - MIN(held, share);
 }
 
 static nghttp3_ssize on_read(nghttp3_conn *http, int64_t id, nghttp3_vec *parts, size_t parts_max,
@@ -67,7 +63,8 @@ static nghttp3_ssize on_read(nghttp3_conn *http, int64_t id, nghttp3_vec *parts,
     (void)id;
     (void)user;
     struct h3_stream *s = stream;
-    size_t room = smaller(flight_room(s), FRAME_MAX);
+    const size_t flight = flight_room(s);
+    size_t room = MIN(flight, FRAME_MAX);
     size_t n = 0;
     if (!s->is_live)
         return NGHTTP3_ERR_WOULDBLOCK;
@@ -230,7 +227,7 @@ static size_t impl_send_space(const struct exchange *x)
 {
     const struct h3_stream *s = (const struct h3_stream *)(const void *)x;
     const size_t buffer = h3_stream_options(s)->buffer;
-    return buffer - smaller(s->out.unsent, buffer);
+    return buffer - MIN(s->out.unsent, buffer);
 }
 
 static void impl_reset(struct exchange *x, enum exchange_reset_code code)

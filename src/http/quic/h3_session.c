@@ -1,5 +1,7 @@
 #include "http/quic/h3_session.h"
 
+#include <sys/param.h>
+
 #include "base/log.h"
 #include "base/time_units.h"
 #include "http/quic/h3_stream.h"
@@ -22,11 +24,6 @@ enum {
 static const struct http_server_options *options_of(const struct h3_session *h)
 {
     return h->conn->shared->http->options;
-}
-
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
 }
 
 static struct h3_stream *stream_of(struct ilist_node *n)
@@ -140,8 +137,8 @@ void h3_session_add_live(struct h3_session *h)
     const uint64_t theirs_ms =
         ngtcp2_conn_get_remote_transport_params(h->conn->quic)->max_idle_timeout / NS_PER_MS;
     const uint64_t idle_ms =
-        smaller(options_of(h)->idle_timeout_ms, theirs_ms > 0 ? theirs_ms : UINT64_MAX);
-    const uint64_t interval_ms = smaller(idle_ms / 3 + TICK_MIN_MS, KEEP_ALIVE_MAX_MS);
+        MIN(options_of(h)->idle_timeout_ms, theirs_ms > 0 ? theirs_ms : UINT64_MAX);
+    const uint64_t interval_ms = MIN(idle_ms / 3 + TICK_MIN_MS, KEEP_ALIVE_MAX_MS);
     ngtcp2_conn_set_keep_alive_timeout(h->conn->quic, interval_ms * NS_PER_MS);
 }
 
@@ -241,8 +238,8 @@ void h3_session_start_shutdown(struct h3_session *h)
 
 static void continue_shutdown(struct h3_session *h, uint64_t now)
 {
-    const uint64_t ptos_ms =
-        smaller(PTOS * ngtcp2_conn_get_pto(h->conn->quic) / NS_PER_MS, PTOS_MAX_MS);
+    const uint64_t pto_ns = ngtcp2_conn_get_pto(h->conn->quic);
+    const uint64_t ptos_ms = MIN(PTOS * pto_ns / NS_PER_MS, PTOS_MAX_MS);
     const bool has_waited = now - h->state_ms >= HTTP_CONN_DRAIN_GRACE_MS + ptos_ms;
     ngtcp2_conn_info info;
     ngtcp2_conn_get_conn_info(h->conn->quic, &info);
@@ -262,7 +259,7 @@ static uint64_t idle_deadline_ms(const struct h3_session *h)
     if (h->served)
         return h->active_ms + o->idle_timeout_ms;
     const uint64_t grace_ms = h->conn->drain_ms != 0 ? HTTP_CONN_DRAIN_GRACE_MS : UINT64_MAX;
-    return h->active_ms + smaller(o->header_timeout_ms, grace_ms);
+    return h->active_ms + MIN(o->header_timeout_ms, grace_ms);
 }
 
 uint64_t h3_session_deadline_ms(const struct h3_session *h)
@@ -271,9 +268,9 @@ uint64_t h3_session_deadline_ms(const struct h3_session *h)
     if (h->state == H3_SESSION_OPEN && h->live == 0)
         return idle_deadline_ms(h);
     const uint64_t most_ms = h->state == H3_SESSION_OPEN ? TICK_MAX_MS : SHUTDOWN_TICK_MS;
-    const uint64_t step_ms =
-        smaller(smaller(o->idle_timeout_ms, o->header_timeout_ms) / 4, most_ms);
-    return h->tick_ms + (step_ms > TICK_MIN_MS ? step_ms : TICK_MIN_MS);
+    const uint64_t timeout_ms = MIN(o->idle_timeout_ms, o->header_timeout_ms);
+    const uint64_t step_ms = MIN(timeout_ms / 4, most_ms);
+    return h->tick_ms + MAX(step_ms, TICK_MIN_MS);
 }
 
 void h3_session_tick(struct h3_session *h)
