@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/time_units.h"
 #include "http/quic/h3_stream.h"
+#include "http/quic/h3_timeouts.h"
 #include "http/quic/quic_conn.h"
 
 enum {
@@ -278,7 +279,7 @@ void h3_session_tick(struct h3_session *h)
     const uint64_t now = h3_session_now_ms(h);
     h->tick_ms = now;
     ilist_for_each (n, &h->all)
-        h3_stream_check_timeouts(stream_of(n), now);
+        h3_timeouts_check(stream_of(n), now);
     if (h->state != H3_SESSION_OPEN)
         continue_shutdown(h, now);
     else if (h->live == 0 && now >= idle_deadline_ms(h))

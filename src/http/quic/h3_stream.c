@@ -6,13 +6,8 @@
 #include "base/mem.h"
 #include "http/exchange_impl.h"
 #include "http/quic/h3_exchange.h"
+#include "http/quic/h3_window.h"
 #include "http/quic/quic_conn.h"
-
-enum {
-    LINGER_MS = 2000,    /* how long to wait for the rest of a request after its response */
-    AWAIT_END_MS = 1000, /* and for the FIN of a request that seems to have no body */
-    RAISED_MAX = 8,      /* streams per connection whose receive window may grow */
-};
 
 static struct http_server_shared *http_of(const struct h3_stream *s)
 {
@@ -135,7 +130,7 @@ void h3_stream_on_closed(struct h3_stream *s)
     h3_stream_schedule(s);
 }
 
-static void stop_reading(struct h3_stream *s, uint64_t error)
+void h3_stream_stop_reading(struct h3_stream *s, uint64_t error)
 {
     struct h3_session *h = s->session;
     if (s->in_stopped || s->in_ended)
@@ -149,63 +144,11 @@ static void stop_reading(struct h3_stream *s, uint64_t error)
 static void send_reset(struct h3_stream *s)
 {
     struct h3_session *h = s->session;
-    stop_reading(s, s->reset_error);
+    h3_stream_stop_reading(s, s->reset_error);
     (void)ngtcp2_conn_shutdown_stream_write(h->conn->quic, 0, s->id, s->reset_error);
     nghttp3_conn_shutdown_stream_write(h->http, s->id);
     s->reset_error = 0;
     h3_session_schedule_output(h);
-}
-
-/* The receive window */
-
-static bool is_raised(const struct h3_stream *s)
-{
-    return s->upload.size > H2_WINDOW_INITIAL;
-}
-
-/* Add the window to the counts of the session and the server, or remove it. */
-static void count_window(struct h3_stream *s)
-{
-    s->session->raised += is_raised(s);
-    http_of(s)->window_memory += h2_window_cost(&s->upload);
-}
-
-static void uncount_window(struct h3_stream *s)
-{
-    s->session->raised -= is_raised(s);
-    http_of(s)->window_memory -= h2_window_cost(&s->upload);
-}
-
-/* is_delivered: the owner took the bytes. Discarded bytes must not grow the window. */
-static void consume(struct h3_stream *s, size_t n, bool is_delivered)
-{
-    const struct http_server_options *o = h3_stream_options(s);
-    if (!s->is_live || s->in_ended || s->in_stopped || n == 0)
-        return;
-    const struct h2_window_view view = {
-        .now_ms = now_ms(s),
-        .backlog = s->in.len,
-        .remaining = s->request_left >= 0 ? (uint64_t)s->request_left : UINT64_MAX,
-        .may_raise = is_delivered && s->session->raised < RAISED_MAX,
-        .size_max = o->http2_window_max,
-        .budget = is_delivered ? o->http2_window_memory - http_of(s)->window_memory : 0,
-    };
-    uncount_window(s);
-    const uint32_t increment = h2_window_consume(&s->upload, n, &view);
-    count_window(s);
-    if (increment == 0)
-        return;
-    h3_session_widen(s->session, s->upload.size);
-    (void)ngtcp2_conn_extend_max_stream_offset(s->session->conn->quic, s->id, increment);
-    h3_session_schedule_output(s->session);
-}
-
-/* Returns the window's budget and memory once no more request bytes are kept. */
-static void release_window(struct h3_stream *s)
-{
-    uncount_window(s);
-    s->upload.size = H2_WINDOW_INITIAL;
-    buf_finish(&s->in);
 }
 
 /* The request */
@@ -255,7 +198,7 @@ void h3_stream_receive(struct h3_stream *s, struct str data)
     h3_stream_schedule(s);
     if (!h3_stream_keeps_request(s)) {
         s->dropped += data.len;
-        consume(s, data.len, false);
+        h3_window_consume(s, data.len, false);
         return;
     }
     s->progress_ms = now_ms(s);
@@ -298,7 +241,7 @@ static void drop_input(struct h3_stream *s)
     const size_t n = s->in.len;
     buf_finish(&s->in);
     s->dropped += n;
-    consume(s, n, false);
+    h3_window_consume(s, n, false);
 }
 
 static void set_client_info(struct h3_stream *s)
@@ -366,7 +309,7 @@ static void destroy(struct h3_stream *s)
     ilist_remove(&s->ready);
     s->session->count--;
     s->session->streams_owed++;
-    release_window(s);
+    h3_window_release(s);
     h3_exchange_finish(s);
     free(s);
 }
@@ -405,7 +348,7 @@ static void deliver(struct h3_stream *s)
     s->credit -= n;
     exchange_impl_data(&s->x, str_slice(buf_str(&s->in), 0, n));
     buf_consume(&s->in, n);
-    consume(s, n, true);
+    h3_window_consume(s, n, true);
     if (s->in.len == 0 && s->in.cap / 2 > s->upload.size) /* the window has shrunk */
         buf_finish(&s->in);
 }
@@ -421,7 +364,7 @@ static bool step(struct h3_stream *s)
     } else if (can_deliver(s) && s->in.len > 0) {
         deliver(s);
     } else if (s->in_ended && s->in.len == 0 && !x->end_received && s->request_left <= 0) {
-        release_window(s);
+        h3_window_release(s);
         exchange_impl_end(x, &s->trailers.head.headers);
     } else if (s->out_ended && x->end_sent) {
         finish(s);
@@ -435,8 +378,7 @@ static bool step(struct h3_stream *s)
     return true;
 }
 
-/* Returns true if the stream is waiting for request bytes from the client. */
-static bool awaits_client(const struct h3_stream *s)
+bool h3_stream_awaits_client(const struct h3_stream *s)
 {
     return can_deliver(s) && !s->in_ended && !s->in_stopped;
 }
@@ -455,55 +397,12 @@ void h3_stream_run(struct h3_stream *s)
     } else if (s->reset_error != 0) {
         send_reset(s);
         if (!s->has_exchange) /* the client may never close the stream */
-            release_window(s);
+            h3_window_release(s);
     } else if (s->has_exchange) {
-        (void)body_rate_watch(&s->body_rate, awaits_client(s) && s->x.body_timeout_ms == 0,
-                              now_ms(s));
+        (void)body_rate_watch(&s->body_rate,
+                              h3_stream_awaits_client(s) && s->x.body_timeout_ms == 0, now_ms(s));
     } else if (s->out_ended && s->dropped > h3_stream_options(s)->drain_max) {
-        stop_reading(s, NGHTTP3_H3_NO_ERROR);
-    }
-}
-
-/* Timeouts */
-
-/* A response that is queued behind others is not the client's fault. */
-static uint64_t silent_ms(const struct h3_stream *s, bool is_writing, uint64_t now)
-{
-    const bool is_behind = is_writing && !s->is_blocked && s->session->acked_ms > s->progress_ms;
-    return now - (is_behind ? s->session->acked_ms : s->progress_ms);
-}
-
-static bool has_timed_out(struct h3_stream *s, uint64_t now)
-{
-    const bool is_reading = awaits_client(s);
-    const bool is_writing = s->out.unsent + s->out.unacked > 0;
-    const uint64_t timeout_ms = is_reading && !is_writing && s->x.body_timeout_ms > 0
-                                    ? s->x.body_timeout_ms
-                                    : h3_stream_options(s)->idle_timeout_ms;
-    return ((is_reading || is_writing) && silent_ms(s, is_writing, now) >= timeout_ms) ||
-           body_rate_left_ms(&s->body_rate, now) == 0;
-}
-
-void h3_stream_check_timeouts(struct h3_stream *s, uint64_t now)
-{
-    const struct http_server_options *o = h3_stream_options(s);
-    const uint64_t waited_ms = now - s->progress_ms;
-    if (!s->is_live)
-        return;
-    if (s->has_exchange) {
-        if (has_timed_out(s, now))
-            h3_stream_set_fault(s, (struct h3_stream_fault){.code = EXCHANGE_TIMEOUT,
-                                                            .status = s->in_ended ? 0 : 408});
-    } else if (!s->head_read) {
-        if (waited_ms >= o->header_timeout_ms)
-            h3_stream_reject(s, NGHTTP3_H3_REQUEST_INCOMPLETE);
-    } else if (!s->has_begun) {
-        s->awaits_end = s->awaits_end && waited_ms < AWAIT_END_MS;
-        h3_stream_schedule(s);
-    } else if (silent_ms(s, s->out.unsent + s->out.unacked > 0, now) >= o->idle_timeout_ms) {
-        h3_stream_reset(s, NGHTTP3_H3_REQUEST_CANCELLED);
-    } else if (waited_ms >= LINGER_MS) {
-        stop_reading(s, NGHTTP3_H3_NO_ERROR);
+        h3_stream_stop_reading(s, NGHTTP3_H3_NO_ERROR);
     }
 }
 

@@ -100,7 +100,11 @@ void h3_stream_set_fault(struct h3_stream *s, struct h3_stream_fault fault);
 /* Does the pending work. Frees the stream once it is finished. */
 void h3_stream_run(struct h3_stream *s);
 
-void h3_stream_check_timeouts(struct h3_stream *s, uint64_t now_ms);
+/* Returns true if the stream is waiting for request bytes from the client. */
+bool h3_stream_awaits_client(const struct h3_stream *s);
+
+/* Sends STOP_SENDING, unless the request has ended. */
+void h3_stream_stop_reading(struct h3_stream *s, uint64_t error);
 
 /* Resets the exchange and frees the stream, when the connection closes. */
 void h3_stream_kill(struct h3_stream *s, enum exchange_reset_code code);
