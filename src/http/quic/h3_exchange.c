@@ -103,6 +103,20 @@ void h3_exchange_on_acked(struct h3_stream *s, size_t n)
         resume(s);
 }
 
+/* nghttp3 1.8 drops a FIN without data that still waits for the pacer or the congestion window, once
+ * all bytes before it are acknowledged (nghttp3#339). So it never hears of the last byte. */
+void h3_exchange_report_acks(struct h3_stream *s)
+{
+    struct h3_session *h = s->session;
+    const uint64_t n = s->acked - s->has_bare_fin;
+    s->acked = 0;
+    s->has_bare_fin = false;
+    if (!s->is_closed)
+        (void)h3_session_check(h, nghttp3_conn_add_ack_offset(h->http, s->id, n));
+    else if (s->out.unacked > 0)
+        h->acked_ms = h3_session_now_ms(h);
+}
+
 /* Heads */
 
 /* body: a body or trailers may follow. Returns false if a header is invalid. */

@@ -15,6 +15,9 @@ void h3_exchange_finish(struct h3_stream *s);
 /* Sends a JSON error response without an owner. */
 void h3_exchange_send_error(struct h3_stream *s, uint16_t status, const char *text);
 
+/* Passes s->acked to nghttp3, which calls h3_exchange_on_acked() for the body bytes among them. */
+void h3_exchange_report_acks(struct h3_stream *s);
+
 /* Releases n body bytes that the client has acknowledged. */
 void h3_exchange_on_acked(struct h3_stream *s, size_t n);
 

@@ -178,8 +178,7 @@ static int on_stream_data(ngtcp2_conn *q, uint32_t flags, int64_t id, uint64_t o
     return ngtcp2_conn_extend_max_stream_offset(q, id, (uint64_t)framing);
 }
 
-/* nghttp3 1.8 drops a FIN without data that still waits for the pacer or the congestion window, once
- * all bytes before it are acknowledged (nghttp3#339). So it never hears of the last byte. */
+/* It fires for each packet. A request stream passes the sum to nghttp3 in its next run. */
 static int on_stream_acked(ngtcp2_conn *q, int64_t id, uint64_t offset, uint64_t len, void *user,
                            void *stream)
 {
@@ -187,11 +186,12 @@ static int on_stream_acked(ngtcp2_conn *q, int64_t id, uint64_t offset, uint64_t
     (void)offset;
     struct h3_stream *s = stream;
     struct h3_session *h = session_of(user);
-    if (s != NULL && s->has_bare_fin && len > 0) {
-        s->has_bare_fin = false;
-        len--;
-    }
-    return checked(h, nghttp3_conn_add_ack_offset(h->http, id, len));
+    if (s == NULL)
+        return checked(h, nghttp3_conn_add_ack_offset(h->http, id, len));
+    if (s->acked == 0)
+        h3_stream_schedule(s);
+    s->acked += len;
+    return 0;
 }
 
 static int on_stream_window(ngtcp2_conn *q, int64_t id, uint64_t max, void *user, void *stream)

@@ -385,6 +385,8 @@ bool h3_stream_awaits_client(const struct h3_stream *s)
 
 void h3_stream_run(struct h3_stream *s)
 {
+    if (s->acked > 0)
+        h3_exchange_report_acks(s);
     if (s->is_live && s->head_read && !s->has_begun &&
         (!s->awaits_end || s->in_ended || s->has_content))
         begin(s);

@@ -48,7 +48,7 @@ struct h3_stream {
     bool has_trailers; /* of the response */
     bool out_ending;   /* the response body is complete */
     bool out_ended;    /* nghttp3 has taken all of it */
-    bool has_bare_fin; /* its FIN comes without data, and no ACK has arrived since */
+    bool has_bare_fin; /* its FIN comes without data, and nghttp3 has heard of no ACK since */
     bool is_deferred;  /* nghttp3 asks for body bytes only after it is resumed */
     bool is_blocked;   /* by its send window */
     bool want_writable;
@@ -57,6 +57,7 @@ struct h3_stream {
     struct h2_window upload; /* the size of the receive window */
     int64_t request_left;    /* remaining request Content-Length, or HTTP_LENGTH_UNKNOWN */
     size_t credit;
+    uint64_t acked;       /* acknowledged stream bytes that nghttp3 has not heard of */
     size_t dropped;       /* request bytes received after the exchange ended */
     int64_t left;         /* remaining response Content-Length, or HTTP_LENGTH_UNKNOWN */
     size_t send_cost;     /* its part of session->send_cost */

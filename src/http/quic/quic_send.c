@@ -1,6 +1,7 @@
 #include "http/quic/quic_send.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/now.h"
 #include "http/quic/quic_conn.h"
@@ -22,30 +23,69 @@ static ngtcp2_path path_in(struct quic_path *p)
                          .remote = {&p->remote.any, sizeof(p->remote)}};
 }
 
+/* The next bytes of a stream. They may fill many packets, and nghttp3 hears only of the sum. */
+struct offer {
+    int64_t id; /* -1: none */
+    int fin;
+    nghttp3_vec parts[PARTS_MAX];
+    size_t first; /* the parts from first to end are unsent */
+    size_t end;
+    ngtcp2_ssize taken; /* -1: no frame was written */
+};
+
+static const struct offer no_offer = {.id = -1, .taken = -1};
+
+static bool open_offer(struct h3_session *h, struct offer *o)
+{
+    if (o->id >= 0 || h->http == NULL || ngtcp2_conn_get_max_data_left(h->conn->quic) == 0)
+        return true;
+    const nghttp3_ssize n =
+        nghttp3_conn_writev_stream(h->http, &o->id, &o->fin, o->parts, PARTS_MAX);
+    o->end = n > 0 ? (size_t)n : 0;
+    return h3_session_check(h, n);
+}
+
+static void take(struct offer *o, size_t n)
+{
+    o->taken = MAX(o->taken, 0) + (ngtcp2_ssize)n;
+    while (o->first < o->end && n >= o->parts[o->first].len)
+        n -= o->parts[o->first++].len;
+    if (n > 0) {
+        o->parts[o->first].base += n;
+        o->parts[o->first].len -= n;
+    }
+}
+
+static bool close_offer(struct h3_session *h, struct offer *o)
+{
+    const int result =
+        o->taken >= 0 ? nghttp3_conn_add_write_offset(h->http, o->id, (size_t)o->taken) : 0;
+    *o = no_offer;
+    return h3_session_check(h, result);
+}
+
 /* Fills one packet, from as many streams as fit. Returns its size, an error, or 0 if nothing may be
- * sent now. */
-static ngtcp2_ssize write_packet(struct quic_conn *c, struct quic_path *ret, uint8_t *to,
-                                 uint64_t now_ns)
+ * sent now. The offer stays open only after a packet. */
+static ngtcp2_ssize write_packet(struct quic_conn *c, struct offer *o, struct quic_path *ret,
+                                 uint8_t *to, uint64_t now_ns)
 {
     struct h3_session *h = &c->session;
     ngtcp2_path path = path_in(ret);
     for (;;) {
-        nghttp3_vec parts[PARTS_MAX];
-        nghttp3_ssize n = 0;
-        int64_t id = -1;
-        int fin = 0;
-        if (h->http != NULL && ngtcp2_conn_get_max_data_left(c->quic) > 0)
-            n = nghttp3_conn_writev_stream(h->http, &id, &fin, parts, PARTS_MAX);
-        if (!h3_session_check(h, n))
+        if (!open_offer(h, o))
             return NGTCP2_ERR_CALLBACK_FAILURE;
+        const int64_t id = o->id;
         ngtcp2_ssize taken = -1;
         const uint32_t flags =
-            NGTCP2_WRITE_STREAM_FLAG_MORE | (fin != 0 ? NGTCP2_WRITE_STREAM_FLAG_FIN : 0);
-        const ngtcp2_ssize result =
-            ngtcp2_conn_writev_stream(c->quic, &path, NULL, to, QUIC_PACKET_MAX, &taken, flags, id,
-                                      (const ngtcp2_vec *)parts, (size_t)n, now_ns);
-        if (taken >= 0 &&
-            !h3_session_check(h, nghttp3_conn_add_write_offset(h->http, id, (size_t)taken)))
+            NGTCP2_WRITE_STREAM_FLAG_MORE | (o->fin != 0 ? NGTCP2_WRITE_STREAM_FLAG_FIN : 0);
+        const ngtcp2_ssize result = ngtcp2_conn_writev_stream(
+            c->quic, &path, NULL, to, QUIC_PACKET_MAX, &taken, flags, id,
+            (const ngtcp2_vec *)o->parts + o->first, o->end - o->first, now_ns);
+        if (taken >= 0)
+            take(o, (size_t)taken);
+        const bool continues =
+            result > 0 && o->first < o->end && ngtcp2_conn_get_max_data_left(c->quic) > 0;
+        if (!continues && !close_offer(h, o))
             return NGTCP2_ERR_CALLBACK_FAILURE;
         c->is_held_back = id >= 0 && result == 0;
         if (result == NGTCP2_ERR_STREAM_DATA_BLOCKED)
@@ -104,17 +144,20 @@ static void pace(struct quic_conn *c, size_t sent, uint64_t now_ns)
 int quic_send_packets(struct quic_conn *c, uint64_t now_ns)
 {
     struct quic_train train = {.bytes = c->shared->out};
+    struct offer offer = no_offer;
     ngtcp2_ssize len = 0;
     size_t sent = 0;
     for (size_t i = 0; i < TRAIN_PACKETS_MAX && !quic_endpoint_is_full(c->endpoint); i++) {
         struct quic_path path;
-        len = write_packet(c, &path, train.bytes + train.len, now_ns);
+        len = write_packet(c, &offer, &path, train.bytes + train.len, now_ns);
         if (len <= 0)
             break;
         append(c, &train, &path, (size_t)len);
         sent += (size_t)len;
     }
     flush(c, &train);
+    if (len > 0 && !close_offer(&c->session, &offer))
+        return NGTCP2_ERR_CALLBACK_FAILURE;
     c->has_output = len > 0;
     if (len < 0)
         return (int)len;
