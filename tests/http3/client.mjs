@@ -118,7 +118,7 @@ class Stream extends Duplex {
     }
 }
 
-// Events: connect, ticket, goaway and close. ended resolves with the error code of the close.
+// Events: connect, settings, ticket, goaway and close. ended resolves with the error code of the close.
 class Session extends EventEmitter {
     closed = false; // it takes no new requests
     destroyed = false;
@@ -143,6 +143,7 @@ class Session extends EventEmitter {
         if (message.stream !== undefined) return this.#streams.get(message.stream)?.receive(message);
         if (message.event === 'goaway') this.goaways.push(message.id);
         if (message.event === 'connect') this.handshake = message;
+        if (message.event === 'settings') this.settings = message.values;
         if (message.event === 'ticket') this.ticket = message;
         this.closed ||= message.event === 'goaway' || message.event === 'close';
         if (message.event === 'close') {

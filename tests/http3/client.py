@@ -10,6 +10,7 @@ import sys
 
 import pylsqpack
 from aioquic.buffer import Buffer, BufferReadError, encode_uint_var
+from aioquic.h3.connection import parse_settings
 from aioquic.quic import events
 from aioquic.quic.configuration import QuicConfiguration
 from aioquic.quic.connection import QuicConnection
@@ -167,6 +168,8 @@ class Connection(asyncio.DatagramProtocol):
             elif kind == HEADERS:
                 headers = self.decoder.feed_header(stream, payload)[1]
                 self.emit("headers", stream=stream, headers=[[n.decode("latin1"), v.decode("latin1")] for n, v in headers])
+            elif kind == SETTINGS:
+                self.emit("settings", values=parse_settings(payload))
             elif kind == GOAWAY:
                 self.emit("goaway", id=Buffer(data=payload).pull_uint_var())
         return data

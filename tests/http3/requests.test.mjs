@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import http2 from 'node:http2';
+import { json } from 'node:stream/consumers';
 import { test } from 'node:test';
-import { until } from '../e2e/lib/gateway.mjs';
+import { until, withUpstream } from '../e2e/lib/gateway.mjs';
 import { RawUpstream, answering, response as rawResponse, stays } from '../e2e/lib/upstream.mjs';
 import { CODE, responseOf } from './client.mjs';
 import { pattern, withOrigin } from './origin.mjs';
@@ -21,6 +22,13 @@ test('messages', (t) => withOrigin({ proxy: { access_log: 'json' }, limits: { ht
         await site.gateway.module('proto', 'export async function requestHandler(ctx) { ctx.response().send(`${ctx.request().proto} ${new TextDecoder().decode(await ctx.request().readBody())}`); }');
         await site.gateway.put('route', { name: 'proto', paths: ['/proto'], methods: ['POST'], modules: ['proto'] });
         assert.equal((await session.fetch('/proto', { method: 'POST', body: 'hello' })).text, 'HTTP/3.0 hello');
+    });
+
+    await t.test('the upstream gets the authority, and one Cookie header of all its parts', async () => {
+        const cookies = ['a=1', `b=${'x'.repeat(8000)}`, 'c=3'];
+        const head = [[':method', 'GET'], [':scheme', 'https'], [':authority', 'localhost'], [':path', '/'], ...cookies.map((cookie) => ['cookie', cookie])];
+        const { headers } = (await responseOf(session.request(head, { endStream: true }))).json;
+        assert.deepEqual([headers['x-forwarded-host'], headers.cookie], ['localhost', cookies.join('; ')]);
     });
 
     await t.test('curl sends and receives a body', async () => {
@@ -108,6 +116,16 @@ test('messages', (t) => withOrigin({ proxy: { access_log: 'json' }, limits: { ht
         stream.destroy();
     });
 
+    await t.test('responses take turns with one that never ends', async () => {
+        const stream = session.request({ ':path': '/held' }, { endStream: true }).resume();
+        const res = await site.nextHeld();
+        const write = (error) => error || res.write(Buffer.alloc(1 << 16), write);
+        write();
+        await once(stream, 'data');
+        for (const { bytes } of await Promise.all([1, 2, 3].map(() => session.fetch('/bytes/150000')))) assert.ok(bytes.equals(pattern(150000)));
+        stream.destroy();
+    });
+
     await t.test('an early response is complete, and stops the upload', async () => {
         await site.route('early', { paths: ['/early'], service: undefined, policies: { respond: { status: 403, text: 'no' } } });
         const stream = session.request({ ':method': 'POST', ':path': '/early' });
@@ -161,6 +179,21 @@ test('messages', (t) => withOrigin({ proxy: { access_log: 'json' }, limits: { ht
         await until('the gauges fall', async () => await site.gauge('dgate_requests_active') === 0 && await site.gauge('dgate_connections_active') <= 1);
     });
 }));
+
+test('a span has the protocol version 3', async () => {
+    const spans = [];
+    const collect = async (req, res) => {
+        const { resourceSpans } = await json(req);
+        spans.push(...resourceSpans?.[0].scopeSpans[0].spans ?? []);
+        res.end('{}');
+    };
+    await withUpstream(collect, (endpoint) => withOrigin({ otlp: { endpoint } }, async (site) => {
+        await site.connect().fetch('/', { headers: { traceparent: `00-${'1'.repeat(32)}-${'2'.repeat(16)}-01` } });
+        const { attributes } = await until('the server span', () => spans.find(({ parentSpanId }) => parentSpanId === '2'.repeat(16)));
+        const valueOf = (name) => attributes.find(({ key }) => key === name)?.value.stringValue;
+        assert.deepEqual(['network.protocol.version', 'url.scheme', 'client.address'].map(valueOf), ['3', 'https', '127.0.0.1']);
+    }));
+});
 
 test('a shutdown finishes the open requests, and rejects later ones', () => withOrigin({}, async (site) => {
     const session = site.connect();
