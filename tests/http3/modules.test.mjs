@@ -149,12 +149,20 @@ test('module APIs', (t) => withModule({ proxy: { allowed_sockets: [`default:127.
     });
 }));
 
-test('an event stream outlives a reload, and its client is told when the old worker exits', () => withModule({ limits: { drain_timeout_ms: 3000 } }, async (site) => {
-    const session = site.connect({ idleSeconds: 600 });
-    const stream = await subscribe(session, '/app/events/news');
+test('the client of an event stream is told when the time to drain is over', () => withModule({ limits: { drain_timeout_ms: 300, shutdown_grace_ms: 300 } }, async (site) => {
+    for (const end of [() => site.reload(), () => site.gateway.stop()]) {
+        const session = site.connect();
+        const stream = await subscribe(session, '/app/events/news');
+        await end();
+        await until('the connection closes', () => session.destroyed);
+        assert.equal(await session.ended, CODE.NO_ERROR);
+        assert.ok(stream.rstCode, 'the stream looks complete');
+    }
+}));
+
+test('an event stream gets the messages of the worker that replaces its own', () => withModule({}, async (site) => {
+    const stream = await subscribe(site.connect(), '/app/events/news');
     await site.reload();
     await site.publish('news', 'later');
-    await until('the message arrives, or the time to drain is over', () => stream.text.endsWith('data: later\n\n') || stream.destroyed);
-    await until('the connection closes', () => session.destroyed);
-    assert.equal(await session.ended, CODE.NO_ERROR);
+    await until('the message arrives', () => stream.text.endsWith('data: later\n\n'));
 }));

@@ -338,6 +338,7 @@ static void on_abort(void *user, int signum)
     (void)signum;
     struct worker *w = user;
     tcp_server_abort(w->tcp);
+    worker_udp_abort(w->udp);
     publish_counters(w);
     line_writer_destroy(w->access_log);
     _exit(EXIT_SUCCESS);

@@ -49,6 +49,31 @@ test('Chromium follows Alt-Svc, and stays on HTTP/3 through a reload and an upgr
     }
 })));
 
+const LIVE = `import { eventStream, publish } from "dgate/pubsub";
+    export default { fetch(request) {
+        if (request.headers.get("accept") === "text/event-stream") return eventStream("news", { retry: 100, initial: [{ data: request.cf.httpProtocol }] });
+        const [client, server] = new WebSocketPair();
+        server.accept();
+        server.onmessage = ({ data }) => publish("news", data);
+        return new Response(null, { status: 101, webSocket: client });
+    } };`;
+
+test('a page on HTTP/3 has WebSockets, and its EventSource reconnects after a reload', () => withSite({ limits: { drain_timeout_ms: 1000 } }, (site) => withPage(site.port, async (page) => {
+    await site.gateway.module('live', LIVE);
+    await site.route('live', { paths: ['/live'], modules: ['live'] });
+    await page.goto(`https://localhost:${site.port}/`);
+    await page.evaluate(() => {
+        globalThis.events = [];
+        new globalThis.EventSource('/live').onmessage = ({ data }) => globalThis.events.push(data);
+    });
+    const eventsAre = (...expected) => until(`the events are ${expected}`, async () => String(await page.evaluate(() => globalThis.events)) === String(expected));
+    await eventsAre('HTTP/3');
+    await page.evaluate(() => (new globalThis.WebSocket('/live').onopen = ({ target }) => target.send('hello')));
+    await eventsAre('HTTP/3', 'hello');
+    await site.reload();
+    await eventsAre('HTTP/3', 'hello', 'HTTP/3');
+})));
+
 test('Chromium completes its requests with 10 % packet loss', () => withSite({}, async (site) => {
     const relay = await startRelay(site.port, 10);
     await withPage(relay.port, async (page) => {
