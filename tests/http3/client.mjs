@@ -182,7 +182,7 @@ class Session extends EventEmitter {
     }
 }
 
-// options: port, host, local, servername, ca, certFile, keyFile, alpn, cipher, ticket (the name of a slot), token, idleSeconds.
+// options: port, host, local, servername, ca, certFile, keyFile, alpn, cipher, ticket (the name of a slot), token, idleSeconds, window.
 export const connect = (options) => new Session(options);
 
 // Resolves with the whole response, or rejects with the error code.

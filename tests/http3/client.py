@@ -88,7 +88,7 @@ class Connection(asyncio.DatagramProtocol):
     @staticmethod
     def configuration(options):
         c = QuicConfiguration(alpn_protocols=options.get("alpn", ["h3"]), server_name=options.get("servername") or None,
-                              session_ticket=tickets.get(options.get("ticket")), max_stream_data=65536,
+                              session_ticket=tickets.get(options.get("ticket")), max_stream_data=65536, max_data=options.get("window", 1 << 20),
                               token=base64.b64decode(options.get("token", "")), idle_timeout=options.get("idleSeconds", 60))
         c.verify_mode = ssl.CERT_REQUIRED if "ca" in options else ssl.CERT_NONE
         c.cadata = options["ca"].encode() if "ca" in options else None

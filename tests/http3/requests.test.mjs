@@ -126,6 +126,12 @@ test('messages', (t) => withOrigin({ proxy: { access_log: 'json' }, limits: { ht
         stream.destroy();
     });
 
+    await t.test("responses continue when the connection's window opens", async () => {
+        const narrow = site.connect({ window: 3000 });
+        for (const { bytes } of await Promise.all([1, 2, 3].map(() => narrow.fetch('/bytes/100000')))) assert.ok(bytes.equals(pattern(100000)));
+        narrow.destroy();
+    });
+
     await t.test('an early response is complete, and stops the upload', async () => {
         await site.route('early', { paths: ['/early'], service: undefined, policies: { respond: { status: 403, text: 'no' } } });
         const stream = session.request({ ':method': 'POST', ':path': '/early' });
