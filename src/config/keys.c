@@ -822,7 +822,7 @@ const struct keys_key keys_all[] = {
     SIZE(module_wasm_max, BYTES, 8 * MIB, KIB, MODULE_SOURCE_WASM_MAX,
          "maximum total size of a module's WebAssembly files"),
     SIZE(module_wasm_memory_mb, MIB, 128, 1, 4096,
-         "limit of a module's WebAssembly memories and tables per worker, in MiB"),
+         "limit of a module's WebAssembly memories and tables per route and worker, in MiB"),
     TIME(compile_timeout_ms, 10 * SECOND, 100, HOUR,
          "CPU time limit for compiling a module; the wall time limit is 20 times that"),
     TIME(compiler_idle_ms, MINUTE, 0, HOUR, "idle timeout of the compiler process"),

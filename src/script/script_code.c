@@ -7,7 +7,6 @@
 #include "model/module_wasm.h"
 #include "script/realm.h"
 #include "script/script_vm.h"
-#include "script/wasm_budget.h"
 
 static struct str key_of(json_t *const *js)
 {
@@ -23,7 +22,6 @@ struct script_code *script_code_acquire(struct realm *realm, const struct model_
     if (n == NULL) {
         code->js = json_incref(js);
         code->wasm = json_incref(module_wasm_files(m->compiled));
-        code->wasm_budget = code->wasm != NULL ? wasm_budget_create() : NULL;
         code->version = ++realm->vm->codes_created;
         hmap_add(&realm->codes, &code->node, key_of(&code->js));
     }
@@ -38,7 +36,6 @@ void script_code_release(struct realm *realm, struct script_code *code)
     hmap_remove(&realm->codes, &code->node);
     json_decref(code->js);
     json_decref(code->wasm);
-    wasm_budget_unref(code->wasm_budget);
     free(code);
     if (realm->codes.count == 0) {
         hmap_finish(&realm->codes);

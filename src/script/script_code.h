@@ -7,18 +7,16 @@
 #include "script/script.h"
 
 struct realm;
-struct wasm_budget;
 
 struct script_code {
     struct hmap_node node; /* in the realm's codes, by the address in js */
     json_t *js;            /* of the compiled form; the reference keeps its address unique */
     uint32_t refs;
-    uint64_t version;                /* unique in the VM */
-    struct script_program *starter;  /* runs its top-level code with "await" for other routes too */
-    uint64_t discarded_ms;           /* when an instance was last discarded */
-    uint32_t pause_ms;               /* until the next may be (script_discard.h) */
-    json_t *wasm;                    /* module_wasm_files(); NULL: none */
-    struct wasm_budget *wasm_budget; /* NULL likewise */
+    uint64_t version;               /* unique in the VM */
+    struct script_program *starter; /* runs its top-level code with "await" for other routes too */
+    uint64_t discarded_ms;          /* when an instance was last discarded */
+    uint32_t pause_ms;              /* until the next may be (script_discard.h) */
+    json_t *wasm;                   /* module_wasm_files(); NULL: none */
 };
 
 /* Returns a reference to the code of m. Modules have the same code if their compiled forms have the

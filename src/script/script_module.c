@@ -5,6 +5,7 @@
 
 #include "base/mem.h"
 #include "model/options_schema.h"
+#include "script/wasm_budget.h"
 
 enum { LINE = 1000, BURST_SECONDS = 5 };
 
@@ -84,6 +85,7 @@ void script_module_set_options(struct script_module *u, const struct model_modul
 
 void script_module_finish(struct script_module *u)
 {
+    wasm_budget_unref(u->wasm_budget);
     free(u->name);
     free(u->options);
 }

@@ -5,6 +5,7 @@
 #include "script/script.h"
 
 struct script_code;
+struct wasm_budget;
 
 struct script_module {
     char *name;
@@ -22,7 +23,8 @@ struct script_module {
     bool may_use_function;       /* as "mayUseFunction" there */
     uint64_t credit;             /* log budget, in thousandths of a line */
     uint64_t refilled_ms;
-    uint64_t dropped; /* lines dropped since the last report */
+    uint64_t dropped;                /* lines dropped since the last report */
+    struct wasm_budget *wasm_budget; /* NULL until it is used */
     uint64_t memory[SCRIPT_FUNCTION_COUNT][SCRIPT_CALL_SCRATCH]; /* for struct script_call */
 };
 

@@ -1,5 +1,6 @@
-/* WebAssembly budget: the size of the memories and tables that one module has created. Thread-safe,
- * because any thread of JavaScriptCore may free them. */
+/* WebAssembly budget: the size of the memories and tables that a module has created in one program. A
+ * program that replaces another has its own, because both exist for a while. Thread-safe, because
+ * any thread of JavaScriptCore may free them. */
 #ifndef SCRIPT_WASM_BUDGET_H
 #define SCRIPT_WASM_BUDGET_H
 

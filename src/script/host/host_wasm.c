@@ -124,15 +124,15 @@ static JSClassRef lease_class(void)
     return class;
 }
 
-/* Returns the running module's code if it has files; otherwise that of a library that has. */
-static struct script_code *paying_code(const struct vm_entry *e)
+/* Returns the running module if it has files; otherwise a library that has. */
+static struct script_module *paying_module(const struct vm_entry *e)
 {
-    struct script_code *found = NULL;
+    struct script_module *found = NULL;
     for (size_t i = 0; e->program != NULL && i < e->program->module_count; i++) {
-        const struct script_module *m = &e->program->modules[i];
+        struct script_module *m = &e->program->modules[i];
         if (m->code != NULL && m->code->wasm != NULL &&
             (found == NULL || str_eq(script_module_name(m), e->site.module)))
-            found = m->code;
+            found = m;
     }
     return found;
 }
@@ -145,11 +145,13 @@ static JSValueRef lease(JSContextRef ctx, JSObjectRef function, JSObjectRef this
     (void)this;
     (void)argc;
     (void)argv;
-    struct script_code *code = paying_code(vm_entry_vm()->entry);
-    if (code == NULL)
+    struct script_module *m = paying_module(vm_entry_vm()->entry);
+    if (m == NULL)
         return jsvalue_throw(ctx, exception, "no module of this route imports a .wasm file");
+    if (m->wasm_budget == NULL)
+        m->wasm_budget = wasm_budget_create();
     struct lease *l = mem_alloc(sizeof(*l));
-    *l = (struct lease){.budget = wasm_budget_ref(code->wasm_budget)};
+    *l = (struct lease){.budget = wasm_budget_ref(m->wasm_budget)};
     return JSObjectMake(ctx, lease_class(), l);
 }
 

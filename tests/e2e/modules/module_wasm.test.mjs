@@ -164,7 +164,7 @@ test('endless code ends at the CPU limit', async () => {
         const path = await addRoute(name === 'try_table' ? name : 'endless');
         const response = await gateway.proxy(`${path}?name=${encodeURIComponent(name)}`);
         assert.match(`${name}: ${response.text}`, /"limit":"cpu"/);
-        await gateway.admin('DELETE', `/api/v1/route${path}`); // its memory counts
+        await gateway.admin('DELETE', `/api/v1/route${path}`); // its memory counts for the heap
     }
     assert.equal((await gateway.proxy(await addRoute('endless'))).text, 'fine');
     assert.equal(gateway.children('worker')[0].pid, pid);
@@ -195,6 +195,15 @@ test('all memories and tables of a module share one limit', async () => {
     await gateway.logged(/WRN.*exceed limits\.module_wasm_memory_mb|warn.*exceed limits\.module_wasm_memory_mb/i);
     for (const fields of ['(memory 600)', '(table 5000000 funcref)'])
         assert.match(await evaluate(fields, 'return failure(() => new WebAssembly.Instance(file));'), /module_wasm_memory_mb/);
+});
+
+test('an instance with most of the limit can be replaced after a termination', async () => {
+    const path = await serve(withWasm(`(memory 400) (func (export "value") (result i32) (i32.load (i32.const 0)))
+        (func (export "spoil") (i32.store (i32.const 0) (i32.const 1)) (loop br 0))`, `
+        const { value, spoil } = new WebAssembly.Instance(file).exports;
+        export const requestHandler = (ctx) => new Response(String(ctx.query().has("spoil") ? spoil() : value()));`), { limits: { cpu: '30ms' } });
+    assert.equal((await gateway.proxy(`${path}?spoil=1`)).status, 503);
+    assert.equal((await gateway.proxy(path)).text, '0');
 });
 
 test('an instance per request does not use up the limit', async () => {
