@@ -47,6 +47,7 @@ add_custom_command(
     OUTPUT ${api_table}
     COMMAND node ${DGATE_CONSOLE_DIR}/api_table.mjs ${api_table}
     DEPENDS ${DGATE_CONSOLE_DIR}/api_table.mjs ${CMAKE_SOURCE_DIR}/js/types/dgate.d.ts ${CMAKE_SOURCE_DIR}/js/types/web.d.ts
+        ${CMAKE_SOURCE_DIR}/js/types/imports.d.ts
     COMMENT "Collecting the module API for the console"
     VERBATIM)
 set(DGATE_CONSOLE_EXTRA_DEPENDS ${api_table})

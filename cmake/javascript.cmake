@@ -159,7 +159,7 @@ add_custom_command(
     COMMENT "Collecting TypeScript's libraries"
     VERBATIM)
 # The files that "dgate-runtime init" writes.
-foreach(name dgate test web)
+foreach(name dgate imports test web)
     dgate_js_embed(DGATE_JS_TOOL_OBJECTS types_${name} ${CMAKE_SOURCE_DIR}/js/types/${name}.d.ts)
 endforeach()
 dgate_js_embed(DGATE_JS_TOOL_OBJECTS init_hello ${CMAKE_SOURCE_DIR}/js/tool/init/hello.ts)

@@ -23,6 +23,8 @@ const PAIRS = [
     [host, 'KeyKind', 'host_subtle_kind', 'HOST_SUBTLE_'],
     [host, 'KeyPart', 'key_part', 'PART_'],
     [host, 'Scheme', 'host_subtle_scheme', 'HOST_SUBTLE_'],
+    ['js/node/zlib_options.ts', 'Format', 'tuned_codec_format', 'TUNED_CODEC_'],
+    ['js/node/zlib_codecs.ts', 'Status', 'tuned_codec_status', 'TUNED_CODEC_'],
     ['js/runtime/outbox.ts', 'Command', 'outbox_command', 'COMMAND_'],
     ['js/runtime/exports.ts', 'Kind', 'script_function', 'SCRIPT_', 'SCRIPT_FUNCTION_COUNT', 'SCRIPT_TOP_LEVEL', 'SCRIPT_BACKGROUND'],
     ['js/runtime/exports.ts', 'FUNCTIONS', 'script_function', 'SCRIPT_', 'SCRIPT_FUNCTION_COUNT', 'SCRIPT_TOP_LEVEL', 'SCRIPT_REQUEST_FINISHED', 'SCRIPT_EVENT', 'SCRIPT_AUTHENTICATE', 'SCRIPT_UPSTREAM_MODIFIER', 'SCRIPT_PRESENT', 'SCRIPT_CLEANUP', 'SCRIPT_SCHEDULED', 'SCRIPT_BACKGROUND'],

@@ -69,7 +69,7 @@ function addStatement(scope, node, siblings) {
     }
 }
 
-for (const file of ['dgate.d.ts', 'web.d.ts']) {
+for (const file of ['dgate.d.ts', 'web.d.ts', 'imports.d.ts']) {
     const text = readFileSync(new URL(`../types/${file}`, import.meta.url), 'utf8');
     const { statements } = ts.createSourceFile(file, text, ts.ScriptTarget.Latest, true);
     for (const statement of statements) addStatement('global', statement, statements);

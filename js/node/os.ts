@@ -2,6 +2,8 @@
 
 import { builtin, failing } from "./runtime";
 
+declare function require(name: string): object;
+
 const process = builtin("process") as { arch: string; host: string };
 const MACHINE = ["cpus", "freemem", "getPriority", "loadavg", "networkInterfaces", "setPriority", "totalmem", "uptime", "userInfo"];
 
@@ -9,7 +11,7 @@ export default {
     ...Object.fromEntries(MACHINE.map((name) => [name, failing(`node:os.${name}`)])),
     EOL: "\n",
     devNull: "/dev/null",
-    constants: { signals: {}, errno: {} },
+    constants: { ...require("unenv/node/internal/os/constants") },
     arch: () => process.arch,
     availableParallelism: () => 1,
     endianness: () => "LE",

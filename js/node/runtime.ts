@@ -4,7 +4,8 @@ import type { Links } from "../runtime/node/library";
 
 declare function require(name: "dgate:runtime"): Links;
 
-export const { builtin, bytesOf, bufferOf, host, nodeError, output } = require("dgate:runtime");
+export const links = require("dgate:runtime");
+export const { builtin, bytesOf, bufferOf, host, nodeError, output } = links;
 
 export type Done = (error?: unknown) => void;
 export type Listener = (...args: never[]) => unknown;
@@ -38,6 +39,8 @@ export interface Stream extends Emitter {
 export const streams = () => builtin("stream") as Record<"PassThrough" | "Readable" | "Transform" | "Writable", new (options?: object) => Stream>;
 
 export const notSupported = (what: string): Error => nodeError(Error, "ERR_NOT_SUPPORTED", `${what} is not supported in DGate modules`);
+
+export const invalidType = (what: string, expected: string): Error => nodeError(TypeError, "ERR_INVALID_ARG_TYPE", `${what} must be ${expected}`);
 
 // Returns a function that throws when it is called or constructed.
 export function failing(name: string): () => never {

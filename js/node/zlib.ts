@@ -1,90 +1,70 @@
 // node:zlib: each codec as a function, a function with a callback, and a stream.
 
-import { bufferOf, bytesOf, nodeError, streams, type Done, type Options, type Stream } from "./runtime";
-import { compressor, decompressor, type Codec } from "./zlib_codecs";
+import { bufferOf, bytesOf, invalidType, nodeError, notSupported, streams, type Done, type Options, type Stream } from "./runtime";
+import { Codec } from "./zlib_codecs";
+import { constants, Format, RESULTS, settingsOf, type Settings } from "./zlib_options";
 
-type Open = (options: Options) => Codec;
-
-const CODECS: Record<string, Open> = {
-    Gzip: (options) => compressor("gzip", options),
-    Gunzip: (options) => decompressor("gzip", options),
-    Deflate: (options) => compressor("deflate", options),
-    Inflate: (options) => decompressor("deflate", options),
-    DeflateRaw: (options) => compressor("deflate-raw", options),
-    InflateRaw: (options) => decompressor("deflate-raw", options),
-    Unzip: (options) => decompressor("auto", options),
-    BrotliCompress: (options) => compressor("br", options),
-    BrotliDecompress: (options) => decompressor("br", options),
-    ZstdCompress: (options) => compressor("zstd", options),
-    ZstdDecompress: (options) => decompressor("zstd", options),
+const CODECS: Record<string, [Format, isEncoder: boolean]> = {
+    Gzip: [Format.Gzip, true],
+    Gunzip: [Format.Gzip, false],
+    Deflate: [Format.Deflate, true],
+    Inflate: [Format.Deflate, false],
+    DeflateRaw: [Format.Raw, true],
+    InflateRaw: [Format.Raw, false],
+    Unzip: [Format.Auto, false],
+    BrotliCompress: [Format.Brotli, true],
+    BrotliDecompress: [Format.Brotli, false],
+    ZstdCompress: [Format.Zstd, true],
+    ZstdDecompress: [Format.Zstd, false],
 };
 
-const numbered = (prefix: string, names: string, first = 0) => Object.fromEntries(names.split(" ").map((name, i) => [prefix + name, first + i]));
+const NOTHING = new Uint8Array(0);
 
-const constants = Object.freeze({
-    ...numbered("Z_", "NO_FLUSH PARTIAL_FLUSH SYNC_FLUSH FULL_FLUSH FINISH BLOCK"),
-    ...numbered("Z_", "VERSION_ERROR BUF_ERROR MEM_ERROR DATA_ERROR STREAM_ERROR ERRNO OK STREAM_END NEED_DICT", -6),
-    ...numbered("Z_", "DEFAULT_COMPRESSION NO_COMPRESSION BEST_SPEED", -1),
-    ...numbered("Z_", "DEFAULT_STRATEGY FILTERED HUFFMAN_ONLY RLE FIXED"),
-    ...numbered("BROTLI_OPERATION_", "PROCESS FLUSH FINISH"),
-    ...numbered("BROTLI_PARAM_", "MODE QUALITY LGWIN LGBLOCK DISABLE_LITERAL_CONTEXT_MODELING SIZE_HINT"),
-    ...numbered("BROTLI_MODE_", "GENERIC TEXT FONT"),
-    ...numbered("ZSTD_e_", "continue flush end"),
-    Z_BEST_COMPRESSION: 9,
-    Z_DEFAULT_WINDOWBITS: 15,
-    Z_MAX_WINDOWBITS: 15,
-    Z_DEFAULT_CHUNK: 16384,
-    BROTLI_MIN_QUALITY: 0,
-    BROTLI_MAX_QUALITY: 11,
-});
-
-function convert(open: Open, data: unknown, options?: Options | null): Uint8Array {
-    const codec = open(options ?? {});
-    const max = Number(options?.maxOutputLength ?? Infinity);
+function convert(settings: Settings, data: Uint8Array): { buffer: Uint8Array; bytesWritten: number } {
+    const codec = new Codec(settings.length < 0 ? { ...settings, length: data.length } : settings);
+    const max = settings.maxOutputLength;
     const chunks: Uint8Array[] = [];
     let length = 0;
-    const take = (output: Iterable<ArrayBuffer>): void => {
-        for (const chunk of output) {
+    try {
+        for (const chunk of codec.end(data)) {
             length += chunk.byteLength;
             if (length > max) throw nodeError(RangeError, "ERR_BUFFER_TOO_LARGE", `Cannot create a Buffer larger than ${max} bytes`);
             chunks.push(new Uint8Array(chunk));
         }
-    };
-    take(codec.write(bytesOf(data)));
-    take(codec.end());
-    return Buffer.concat(chunks);
+    } finally {
+        codec.close();
+    }
+    return { buffer: Buffer.concat(chunks), bytesWritten: codec.consumed };
 }
 
-function convertLater(open: Open, data: unknown, ...rest: unknown[]): void {
-    const callback = rest.at(-1) as (error: unknown, result?: unknown) => void;
-    if (typeof callback !== "function") throw nodeError(TypeError, "ERR_INVALID_ARG_TYPE", "the callback must be a function");
-    const options = rest.length > 1 ? (rest[0] as Options) : {};
-    void new Promise((resolve) => resolve(convert(open, data, options))).then((result) => callback(null, result), callback);
-}
-
-function streamClass(open: Open): new (options?: Options) => Stream {
-    const flushMark = Buffer.alloc(0);
+function streamClass(format: Format, isEncoder: boolean): new (options?: Options | null) => Stream {
+    const flushModes = new WeakMap<Uint8Array, number>(); // of the empty chunks that flush() writes
     return class extends streams().Transform {
         bytesWritten = 0;
-        readonly #codec: Codec;
+        readonly #settings: Settings;
+        #codec: Codec;
+        #mayPause = true;
         #resume: (() => void) | undefined; // continues the output of a chunk
 
-        constructor(options?: Options) {
-            super({ highWaterMark: options?.highWaterMark });
-            this.#codec = open(options ?? {});
+        constructor(options?: Options | null) {
+            // A Transform would take "flush" for its own method.
+            super({ ...options, flush: undefined, encoding: undefined, objectMode: false, writableObjectMode: false });
+            this.#settings = settingsOf(format, isEncoder, options ?? {});
+            this.#codec = new Codec(this.#settings);
         }
 
         // Pauses while the reader is behind, so that a small input cannot fill the memory.
         #pushAll(chunks: Iterator<ArrayBuffer>, done: Done): void {
             try {
                 for (let next = chunks.next(); next.done !== true; next = chunks.next()) {
-                    if (next.value.byteLength === 0 || this.push(bufferOf(next.value))) continue;
+                    if (this.push(bufferOf(next.value)) || !this.#mayPause) continue;
                     this.#resume = () => this.#pushAll(chunks, done);
                     return;
                 }
             } catch (error) {
                 return done(error);
             }
+            this.bytesWritten = this.#codec.consumed;
             done();
         }
 
@@ -96,23 +76,37 @@ function streamClass(open: Open): new (options?: Options) => Stream {
         }
 
         _transform(chunk: Uint8Array, _encoding: unknown, done: Done): void {
-            this.bytesWritten += chunk.length;
-            this.#pushAll((chunk === flushMark ? this.#codec.flush() : this.#codec.write(chunk))[Symbol.iterator](), done);
+            this.#mayPause = !flushModes.has(chunk); // the caller may read only after the flush
+            this.#pushAll(this.#codec.write(chunk, flushModes.get(chunk) ?? this.#settings.flush), done);
         }
 
         _flush(done: Done): void {
-            try {
-                for (const chunk of this.#codec.end()) this.push(bufferOf(chunk));
-            } catch (error) {
-                return done(error);
-            }
-            done();
+            this.#mayPause = false;
+            this.#pushAll(this.#codec.end(NOTHING), done);
         }
 
+        _destroy(error: unknown, done: Done): void {
+            this.#codec.close();
+            done(error);
+        }
+
+        // flush([mode, ][callback])
         flush(...args: unknown[]): void {
             const callback = args.find((arg) => typeof arg === "function") as Done | undefined;
-            if (!this.writableEnded) this.write(flushMark, callback);
+            const mode = typeof args[0] === "number" ? settingsOf(format, isEncoder, { flush: args[0] }).flush : this.#settings.fullFlush;
+            const mark = Buffer.alloc(0);
+            flushModes.set(mark, mode);
+            if (!this.writableEnded) this.write(mark, callback);
             else if (callback !== undefined) process.nextTick(callback);
+        }
+
+        reset(): void {
+            this.#codec.close();
+            this.#codec = Object.assign(new Codec(this.#settings), { consumed: this.bytesWritten });
+        }
+
+        params(): never {
+            throw notSupported("params() of a node:zlib stream");
         }
 
         close(callback?: Done): void {
@@ -124,7 +118,9 @@ function streamClass(open: Open): new (options?: Options) => Stream {
 
 let crcTable: Uint32Array | undefined;
 
-function crc32(data: unknown, value = 0): number {
+function crc32(data: unknown, value: unknown = 0): number {
+    if (typeof value !== "number") throw invalidType("the initial value", "a number");
+    if (value >>> 0 !== value) throw nodeError(RangeError, "ERR_OUT_OF_RANGE", "the initial value must be an unsigned 32-bit integer");
     const table = (crcTable ??= Uint32Array.from({ length: 256 }, (_, n) => {
         for (let bit = 0; bit < 8; bit++) n = n & 1 ? 0xedb88320 ^ (n >>> 1) : n >>> 1;
         return n;
@@ -132,14 +128,28 @@ function crc32(data: unknown, value = 0): number {
     return ~bytesOf(data).reduce((crc, byte) => (table[(crc ^ byte) & 255] as number) ^ (crc >>> 8), ~value) >>> 0;
 }
 
-const zlib: Options = { ...constants, constants, crc32 };
+const codes = Object.freeze({ ...RESULTS, ...Object.fromEntries(Object.entries(RESULTS).map(([name, code]) => [code, name])) });
+const zlib: Options = { ...constants, codes, constants, crc32 };
 
-for (const [name, open] of Object.entries(CODECS)) {
+for (const [name, [format, isEncoder]] of Object.entries(CODECS)) {
     const verb = name.replace(/^./, (first) => first.toLowerCase());
     let type: ReturnType<typeof streamClass> | undefined; // made on first use, because it loads node:stream
-    const typeOf = () => (type ??= streamClass(open));
-    zlib[verb] = (data: unknown, ...rest: unknown[]) => convertLater(open, data, ...rest);
-    zlib[`${verb}Sync`] = (data: unknown, options?: Options) => convert(open, data, options);
+    const typeOf = () => (type ??= streamClass(format, isEncoder));
+    // Checks the arguments, and returns the work.
+    const prepare = (data: unknown, options?: Options | null): (() => unknown) => {
+        const [settings, bytes] = [settingsOf(format, isEncoder, options ?? {}), bytesOf(data)];
+        return () => {
+            const { buffer, bytesWritten } = convert(settings, bytes);
+            return options?.info ? { buffer, engine: Object.assign(new (typeOf())(options).destroy(), { bytesWritten }) } : buffer;
+        };
+    };
+    zlib[verb] = (data: unknown, ...rest: unknown[]): void => {
+        const callback = rest.at(-1) as (error: unknown, result?: unknown) => void;
+        if (typeof callback !== "function") throw invalidType("the callback", "a function");
+        const run = prepare(data, rest.length > 1 ? (rest[0] as Options) : {});
+        void new Promise((resolve) => resolve(run())).then((result) => callback(null, result), callback);
+    };
+    zlib[`${verb}Sync`] = (data: unknown, options?: Options) => prepare(data, options)();
     zlib[`create${name}`] = (options?: Options) => new (typeOf())(options);
     Object.defineProperty(zlib, name, { get: typeOf, enumerable: true });
 }

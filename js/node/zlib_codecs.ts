@@ -1,92 +1,78 @@
-// The codecs behind node:zlib: those of the server, with Node.js's options and errors.
+// The codec behind node:zlib: that of src/codec/tuned_codec.h, with Node.js's errors.
 
-import { host, nodeError, notSupported, type Options } from "./runtime";
+import { host, nodeError } from "./runtime";
+import { Format, RESULTS, type Settings } from "./zlib_options";
 
-export type Format = "gzip" | "deflate" | "deflate-raw" | "br" | "zstd";
-
-// The methods yield the output in small chunks, so that the caller can pause or give up.
-export interface Codec {
-    write(data: Uint8Array): Iterable<ArrayBuffer>;
-    flush(): Iterable<ArrayBuffer>;
-    end(): Iterable<ArrayBuffer>;
+const enum Status {
+    Idle,
+    Busy,
+    End,
+    Failed,
 }
 
-const CHUNK_MAX = 65536; // the most that the host takes at once
-const WINDOW_BITS = 15;
-const GZIP_MAGIC = 0x1f;
-const Z_FINISH = 4;
-const BROTLI_FINISH = 2; // zstd has the same value
+const SLICE = 16384; // bytes per call of the host, which the CPU limit cannot interrupt
+const BROTLI_FLUSH = 1;
+const Z_BUF_ERROR = -5;
 
-function* slicesOf(data: Uint8Array): Generator<Uint8Array> {
-    for (let at = 0; at < data.length; at += CHUNK_MAX) yield data.subarray(at, at + CHUNK_MAX);
+const zlibError = (errno: number, message: string): Error => Object.assign(nodeError(Error, Object.keys(RESULTS).find((name) => RESULTS[name] === errno) ?? "", message), { errno });
+
+function errorOf({ format, isEncoder }: Settings, errno: number, message: string): Error {
+    if (format < Format.Brotli) return zlibError(errno, message);
+    if (format === Format.Zstd) return Object.assign(nodeError(Error, "ERR_ZSTD_FAILED", message), { errno });
+    const name = message.startsWith("_") ? message : `_ERROR_FORMAT_${message}`; // Brotli 1.0 omits the prefix
+    const error = isEncoder ? nodeError(Error, "ERR_BROTLI_COMPRESSION_FAILED", message) : nodeError(Error, `ERR_${name}`, "Decompression failed");
+    return Object.assign(error, { errno });
 }
 
-// These options would change the format of the data or of the result.
-function rejectOptions({ dictionary, info }: Options): void {
-    if (dictionary !== undefined) throw notSupported("the node:zlib option dictionary");
-    if (info === true) throw notSupported("the node:zlib option info");
-}
+export class Codec {
+    consumed = 0;
+    readonly #settings: Settings;
+    readonly #state: object;
+    #hasEnded = false;
+    #unflushed = 0;
 
-export function compressor(format: Format, options: Options): Codec {
-    rejectOptions(options);
-    if ((options.windowBits ?? WINDOW_BITS) !== WINDOW_BITS) throw notSupported("compression with the node:zlib option windowBits");
-    const state = host.compressor(format) as object;
-    return {
-        *write(data) {
-            for (const slice of slicesOf(data)) yield host.compress(state, slice);
-            if (options.flush) yield* this.flush();
-        },
-        flush: () => [host.compress(state, new Uint8Array(0), true)],
-        end() {
-            return isStrict(format, options) ? [host.compress(state, undefined)] : this.flush();
-        },
-    };
-}
+    constructor(settings: Settings) {
+        const state = host.zlibOpen(settings.format, settings.isEncoder, settings.parameters, settings.dictionary, settings.length);
+        if (state === undefined) throw nodeError(Error, "ERR_ZLIB_INITIALIZATION_FAILED", "the codec rejects options.params or options.dictionary");
+        this.#settings = settings;
+        this.#state = state;
+    }
 
-// Another finishFlush leaves the data unfinished, or accepts such data.
-function isStrict(format: Format | "auto", { finishFlush }: Options): boolean {
-    return finishFlush === undefined || finishFlush === (format === "br" || format === "zstd" ? BROTLI_FINISH : Z_FINISH);
-}
-
-const dataError = (message: string): Error => Object.assign(nodeError(Error, "Z_DATA_ERROR", message), { errno: -3 });
-const endError = (): Error => Object.assign(nodeError(Error, "Z_BUF_ERROR", "unexpected end of file"), { errno: -5 });
-
-// The host accepts deflate with and without the zlib header. Callers try one form and then the other.
-function decoderFor(format: Format | "auto", first: number): object {
-    const coding = format !== "auto" ? format : first === GZIP_MAGIC ? "gzip" : "deflate";
-    const hasZlibHeader = (first & 15) === 8; // RFC 1950, section 2.2
-    if (coding === (hasZlibHeader ? "deflate-raw" : "deflate")) throw dataError("incorrect header check");
-    return host.decoderFor(coding === "deflate-raw" ? "deflate" : coding);
-}
-
-// "auto" is gzip or deflate.
-export function decompressor(format: Format | "auto", options: Options): Codec {
-    rejectOptions(options);
-    let state: object | undefined;
-    const next = (slice?: Uint8Array): ArrayBuffer | undefined => {
-        try {
-            return host.decodeNext(state as object, slice);
-        } catch {
-            throw dataError("the compressed data is corrupt");
+    *#run(input: Uint8Array, flush: number): Generator<ArrayBuffer> {
+        for (;;) {
+            const [status, number, output] = host.zlibRun(this.#state, input, flush, this.#settings.chunkSize) as [Status, number, ArrayBuffer | string];
+            if (status === Status.Failed) throw errorOf(this.#settings, number, output as string);
+            input = input.subarray(number);
+            this.consumed += number;
+            this.#hasEnded = status === Status.End;
+            if ((output as ArrayBuffer).byteLength > 0) yield output as ArrayBuffer;
+            if (status !== Status.Busy) return;
         }
-    };
-    return {
-        *write(data) {
-            for (const slice of slicesOf(data)) {
-                state ??= decoderFor(format, slice[0] as number);
-                for (let chunk = next(slice); chunk !== undefined; chunk = next()) yield chunk;
-            }
-        },
-        flush: () => [],
-        end() {
-            if (!isStrict(format, options)) return [];
-            if (state === undefined) throw endError();
-            try {
-                host.decodeEnd(state);
-            } catch {
-                throw endError();
-            }
-            return [];
-        },
-    };
+    }
+
+    // Yields the output in small chunks, so that the caller can pause or give up.
+    *write(data: Uint8Array, flush: number): Generator<ArrayBuffer> {
+        const { format, isEncoder, flushInterval } = this.#settings;
+        if (this.#hasEnded && data.length === 0) return;
+        if (this.#hasEnded && isEncoder && format !== Format.Zstd) throw zlibError(Z_BUF_ERROR, "write after the end of the compressed data");
+        let at = 0;
+        do {
+            const slice = data.subarray(at, (at += SLICE));
+            this.#unflushed += slice.length;
+            const mode = (at >= data.length ? flush : 0) || (this.#unflushed >= flushInterval ? BROTLI_FLUSH : 0);
+            if (mode !== 0) this.#unflushed = 0;
+            yield* this.#run(slice, mode);
+        } while (at < data.length);
+    }
+
+    // Another finishFlush leaves the data unfinished, or accepts such data.
+    *end(data: Uint8Array): Generator<ArrayBuffer> {
+        const { finish, finishFlush } = this.#settings;
+        yield* this.write(data, finishFlush);
+        if (!this.#hasEnded && finishFlush === finish) throw zlibError(Z_BUF_ERROR, "unexpected end of file");
+    }
+
+    close(): void {
+        host.zlibClose(this.#state);
+    }
 }

@@ -7,5 +7,5 @@ export const events = (): unknown => require("events");
 export const stream = (): unknown => require("readable-stream");
 export const stringDecoder = (): unknown => require("string_decoder");
 export const urlPattern = (): unknown => require("urlpattern-polyfill/urlpattern");
-export const util = (): unknown => require("util");
+export const util = (): unknown => (require("./util") as { default: unknown }).default;
 export const validate = (): unknown => require("../validator/worker/main");

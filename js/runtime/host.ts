@@ -307,6 +307,7 @@ export interface Host {
     socketStartTls(handle: number, id: number, settings: string, protocols: Uint8Array): boolean;
     socketFacts(handle: number, id: number): string; // JSON
     lookup(handle: number, ticket: number, name: string): string | undefined; // the addresses; undefined: wait
+    lookupRecords(handle: number, ticket: number, name: string, isSrv: boolean): boolean; // false: too many are pending
 
     // These also work after the response.
     routeOrigin(handle: number): string;
@@ -357,7 +358,7 @@ export interface Host {
     bodyStream(handle: number, side: Side): number | undefined;
     // For the coding of the upstream's body; undefined when it has none that is known.
     decoder(handle: number, ofStream?: boolean): object | undefined;
-    decoderFor(coding: "gzip" | "deflate" | "br" | "zstd"): object; // deflate: with or without the zlib header
+    decoderFor(coding: "gzip" | "deflate"): object; // deflate: with or without the zlib header
     // What comes next, or undefined when the next piece is needed; the piece is undefined while more may come of the last.
     decodeNext(decoder: object, piece: ArrayBuffer | Uint8Array | undefined): ArrayBuffer | undefined;
     decodeEnd(decoder: object): void; // throws when the body may not end here
@@ -367,7 +368,11 @@ export interface Host {
     streamEnd(handle: number, error: string | undefined): void;
 
     compressor(format: string): object | undefined;
-    compress(compressor: object, chunk: Uint8Array | undefined, flush?: boolean): ArrayBuffer; // at most 64 KiB; undefined: the end
+    compress(compressor: object, chunk: Uint8Array | undefined): ArrayBuffer; // at most 64 KiB; undefined: the end
+    // src/script/host/host_zlib.c
+    zlibOpen(format: number, isEncoder: boolean, parameters: Int32Array, dictionary: Uint8Array, length: number): object | undefined;
+    zlibRun(codec: object, input: Uint8Array, flush: number, capacity: number): [status: number, consumedOrError: number, outputOrMessage: ArrayBuffer | string];
+    zlibClose(codec: object): void;
     packages(): (module: { exports: unknown }, require: (name: string) => unknown) => void; // js/packages/main.ts
     nodeLibrary: Host["packages"]; // js/node/main.ts
     architecture(): string;
@@ -387,6 +392,7 @@ export interface Host {
 
     hash(form: number): object; // form: hashForm()
     hmac(form: number, key: Bytes): object;
+    hashCopy(hash: object): object;
     hashUpdate(hash: object, data: Bytes): void;
     hashDigest(form: number, hash: object): ArrayBuffer | string;
     hashOnce(form: number, data: Bytes): ArrayBuffer | string;
@@ -432,6 +438,12 @@ export interface Host {
     cipherUpdate(cipher: object, data: Uint8Array, isAdditionalData: boolean): ArrayBuffer | undefined;
     cipherFinal(cipher: object, tag: Uint8Array | undefined): ArrayBuffer | undefined; // the last block, or the tag
     keyOaep(key: object, encrypt: boolean, hash: HashAlgorithm, label: Bytes, data: Bytes): ArrayBuffer | undefined;
+    // src/script/crypto/host_certificate.c
+    certificateOpen(der: Uint8Array): object | undefined;
+    certificateFacts(certificate: object): string; // JSON
+    certificateMatch(certificate: object, kind: number, name: string, flags: number): string | undefined | false;
+    certificateIssued(certificate: object, issuer: object): boolean;
+    certificateVerify(key: object, certificate: object): boolean;
     keyDerive(key: object, peer: object): ArrayBuffer | undefined;
     pbkdf2(hash: HashAlgorithm, password: Bytes, salt: Bytes, iterations: number, bytes: number): ArrayBuffer | undefined;
 }

@@ -41,7 +41,7 @@ import { sweepTimers, timers } from "./timers";
 import { sweepBlobs } from "./web/blob_urls";
 import { beginTrial } from "./trial";
 import { toolHook } from "./tool_hook";
-import { defineLazyGlobals, webGlobals } from "./web/globals";
+import { defineLazyGlobals } from "./web/globals";
 import { exposed } from "./web/interface";
 
 setEntryCounter(visitNumber);
@@ -68,7 +68,6 @@ Object.defineProperty(DynamicFunction, "name", { value: "Function" });
 
 const globals: Record<string, unknown> = {
     ...timers,
-    ...webGlobals,
     console: makeConsole(""),
     queueMicrotask,
 };

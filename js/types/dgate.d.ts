@@ -2,6 +2,7 @@
 // { "compilerOptions": { "lib": ["es2023"], "types": ["@dgate/types"] } }
 
 /// <reference path="./web.d.ts" />
+/// <reference path="./imports.d.ts" />
 
 /** Data to send or hash. Strings are encoded as UTF-8. */
 type DGateBytes = string | ArrayBuffer | ArrayBufferView;

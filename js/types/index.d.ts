@@ -2,4 +2,5 @@
 
 /// <reference path="./dgate.d.ts" />
 /// <reference path="./web.d.ts" />
+/// <reference path="./imports.d.ts" />
 /// <reference path="./test.d.ts" />

@@ -27,6 +27,8 @@ static const char *const OPTIONS[] = {
     "--platform=browser",
     "--conditions=workerd,worker,browser",
     "--define:process.env.NODE_ENV=\"production\"",
+    /* webidl-conversions reads it as it loads. A global would mislead feature detection. */
+    "--define:SharedArrayBuffer.prototype=globalThis.process.sharedArrayBufferPrototype",
     "--external:dgate",
     "--external:dgate/*",
     "--external:node:*",

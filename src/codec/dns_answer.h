@@ -12,4 +12,8 @@
 json_t *dns_answer_parse(struct str message, struct str name, enum dns_reader_type type)
     __attribute__((warn_unused_result));
 
+/* Returns a new array with the strings of each TXT record, whatever its name, or NULL if the
+ * message is malformed. Each byte becomes one character, as in Node.js. */
+json_t *dns_answer_texts(struct str message) __attribute__((warn_unused_result));
+
 #endif

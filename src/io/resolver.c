@@ -681,8 +681,8 @@ static void on_records_answer(void *arg, int status, int timeouts, unsigned char
     else if (status == ARES_ENOTFOUND || status == ARES_ENODATA)
         q->result.status = RESOLVER_RECORDS_NONE;
     else
-        q->result = (struct resolver_records_result){RESOLVER_RECORDS_FAILED,
-                                                     .error = ares_strerror(status)};
+        q->result.status = RESOLVER_RECORDS_FAILED;
+    q->result.error = status != ARES_SUCCESS ? ares_strerror(status) : NULL;
     loop_schedule(q->resolver->loop, &q->task);
 }
 

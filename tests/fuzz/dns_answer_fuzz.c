@@ -16,5 +16,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                 abort();
         json_decref(values);
     }
+    json_t *texts = dns_answer_texts((struct str){(const char *)data, size});
+    for (size_t k = 0; k < json_array_size(texts); k++)
+        if (!json_is_array(json_array_get(texts, k)))
+            abort();
+    json_decref(texts);
     return 0;
 }

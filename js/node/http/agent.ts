@@ -6,7 +6,11 @@ import { builtin, notSupported, type Emitter, type Options } from "../runtime";
 const CONNECTION_OPTIONS = [
     ...["socketPath", "createConnection", "lookup", "localAddress", "localPort", "proxyEnv"],
     ...["ca", "cert", "key", "pfx", "crl", "checkServerIdentity", "secureContext", "servername"],
+    ...["ciphers", "ecdhCurve", "maxVersion", "secureOptions", "secureProtocol", "sigalgs"],
 ];
+
+// fetch() has only these values.
+const FIXED_OPTIONS = { family: 0, insecureHTTPParser: false, joinDuplicateHeaders: false, maxHeaderSize: 16384, minVersion: "TLSv1.2", setHost: true, uniqueHeaders: null };
 
 export class Agent extends (builtin("events") as new () => Emitter) {
     protocol = "http:";
@@ -33,7 +37,7 @@ export function requirePlainConnection(options: Options): void {
     const agent = (options.agent || {}) as Options;
     if (agent.addRequest !== undefined || agent.createConnection !== undefined) throw notSupported("a node:http agent that makes its own connections");
     for (const given of [options, (agent.options ?? {}) as Options]) {
-        const name = CONNECTION_OPTIONS.find((option) => given[option] != null);
+        const name = CONNECTION_OPTIONS.find((option) => given[option] != null) ?? Object.entries(FIXED_OPTIONS).find(([option, value]) => (given[option] ?? value) !== value)?.[0];
         if (name !== undefined) throw notSupported(`the node:http option ${name}`);
         if (given.rejectUnauthorized === false) throw notSupported("the node:https option rejectUnauthorized: false");
     }

@@ -1,12 +1,13 @@
 // node:crypto: hashes, HMAC, random values, key derivation, signatures, ciphers and key objects.
 
 import { hashForm, host } from "../host";
+import { sleep } from "../timers";
 import type { Params } from "../web/subtle/algorithms";
+import { ecMember, ofEc, withoutLeadingZeros } from "../web/subtle/pkcs8";
 import { bufferOf, bytesOf, callBack, concat, HASHES, hashNamed, integerIn, nodeError, output, type NodeBuffer } from "./bytes";
-import { createPrivateKey, createPublicKey, createSecretKey, generateKeyPairSync, KeyObject, secretOf } from "./keys";
-import { loadNode } from "./library";
-import { oaep } from "./rsa_cipher";
-import { scrypt, scryptSync } from "./scrypt";
+import { createPrivateKey, createPublicKey, createSecretKey, generateKeyPairSync, KeyObject, privateKeyOf, publicKeyOf, secretOf } from "./keys";
+import { addLazily, loadNode } from "./library";
+import { registry } from "./registry";
 import { constants, Sign, sign, Verify, verify } from "./signatures";
 
 const RANDOM_MAX = 65536; // bytes per call of the host
@@ -15,34 +16,62 @@ const RANDOM_INT_RANGE = 2 ** 48;
 
 const { crypto: webcrypto } = globalThis as unknown as { crypto: { subtle: object; getRandomValues(view: unknown): unknown } };
 
+const DIGEST_BYTES = [16, 20, 32, 48, 64, 28, 32]; // in the order of HASHES
+
 class Digest {
     readonly #form: number;
     #state: object | undefined;
 
-    constructor(algorithm: unknown, key?: Uint8Array) {
-        this.#form = hashForm(hashNamed(algorithm));
-        this.#state = key === undefined ? host.hash(this.#form) : host.hmac(this.#form, key);
+    constructor(form: number, state: object) {
+        this.#form = form;
+        this.#state = state;
     }
 
-    #open(): object {
+    protected open(): object {
         if (this.#state === undefined) throw nodeError(Error, "ERR_CRYPTO_HASH_FINALIZED", "digest() was already called");
         return this.#state;
     }
 
     update(data: unknown, encoding?: unknown): this {
-        host.hashUpdate(this.#open(), bytesOf(data, encoding));
+        host.hashUpdate(this.open(), bytesOf(data, encoding));
         return this;
     }
 
     digest(encoding?: unknown): NodeBuffer | string {
-        const bytes = host.hashDigest(this.#form, this.#open()) as ArrayBuffer;
+        const bytes = host.hashDigest(this.#form, this.open()) as ArrayBuffer;
         this.#state = undefined;
         return output(bytes, encoding);
     }
 }
 
-class Hash extends Digest {}
-class Hmac extends Digest {}
+class Hash extends Digest {
+    readonly #algorithm: unknown;
+
+    constructor(algorithm: unknown, options?: Params, original?: Hash) {
+        const hash = hashNamed(algorithm);
+        if ((options?.outputLength ?? DIGEST_BYTES[hash]) !== DIGEST_BYTES[hash])
+            throw nodeError(Error, "ERR_OSSL_EVP_NOT_XOF_OR_INVALID_LENGTH", "outputLength must be the length of the digest");
+        super(hashForm(hash), original === undefined ? host.hash(hashForm(hash)) : host.hashCopy(original.open()));
+        this.#algorithm = algorithm;
+    }
+
+    copy(options?: Params): Hash {
+        return new Hash(this.#algorithm, options, this);
+    }
+}
+
+class Hmac extends Digest {
+    constructor(algorithm: unknown, key: unknown, options?: Params) {
+        const form = hashForm(hashNamed(algorithm));
+        super(form, host.hmac(form, secretOf(key, options?.encoding)));
+    }
+}
+
+// hash(algorithm, data[, encoding or options])
+function hashOnce(algorithm: unknown, data: unknown, given?: unknown): NodeBuffer | string {
+    const options = (typeof given === "object" ? given : { outputEncoding: given }) as Params | null;
+    return new Hash(algorithm, options ?? {}).update(data).digest(options?.outputEncoding ?? "hex");
+}
 
 function randomFillSync<T>(target: T, offset: unknown = 0, size?: unknown): T {
     if (typeof target === "string") throw nodeError(TypeError, "ERR_INVALID_ARG_TYPE", "the target must be an ArrayBuffer or a view of one");
@@ -118,14 +147,22 @@ Object.defineProperty(generateKeyPair, Symbol.for("nodejs.util.promisify.custom"
 const ciphers = () => loadNode<typeof import("../../node/ciphers")>("ciphers");
 
 const cipherMaker = (isEncrypt: boolean) => (algorithm: unknown, key: unknown, iv: unknown, options?: Params): object =>
-    new (ciphers().Cipher)(isEncrypt, algorithm, secretOf(key), iv, options);
+    new (ciphers().Cipher)(isEncrypt, algorithm, secretOf(key, options?.encoding), iv, options);
+
+const internals = () => ({
+    ...{ callBack, createPrivateKey, createPublicKey, hashNamed, integerIn, KeyObject, privateKeyOf, publicKeyOf, sleep },
+    der: { ecMember, ofEc, withoutLeadingZeros },
+});
+export type Internals = ReturnType<typeof internals>; // for js/node/crypto_links.ts
+registry.crypto = internals;
 
 export const cryptoModule = {
-    constants: { ...constants, RSA_PKCS1_OAEP_PADDING: 4 },
+    // An undefined padding would select the default, so the unsupported ones have their values too.
+    constants: { ...constants, RSA_NO_PADDING: 3, RSA_PKCS1_OAEP_PADDING: 4, RSA_X931_PADDING: 5 },
     createCipheriv: cipherMaker(true),
     createDecipheriv: cipherMaker(false),
-    createHash: (algorithm: unknown): Hash => new Hash(algorithm),
-    createHmac: (algorithm: unknown, key: unknown): Hmac => new Hmac(algorithm, secretOf(key)),
+    createHash: (algorithm: unknown, options?: Params): Hash => new Hash(algorithm, options),
+    createHmac: (algorithm: unknown, key: unknown, options?: Params): Hmac => new Hmac(algorithm, key, options),
     createPrivateKey,
     createPublicKey,
     createSecretKey,
@@ -136,7 +173,7 @@ export const cryptoModule = {
     getCiphers: (): string[] => ciphers().getCiphers(),
     getHashes: (): string[] => [...HASHES],
     getRandomValues: (view: unknown): unknown => webcrypto.getRandomValues(view),
-    hash: (algorithm: unknown, data: unknown, encoding: unknown = "hex"): NodeBuffer | string => new Hash(algorithm).update(data).digest(encoding),
+    hash: hashOnce,
     Hash,
     hkdf: withCallback(hkdfSync),
     hkdfSync,
@@ -144,15 +181,11 @@ export const cryptoModule = {
     KeyObject,
     pbkdf2: withCallback(pbkdf2Sync),
     pbkdf2Sync,
-    privateDecrypt: (key: unknown, data: unknown): NodeBuffer => oaep(false, key, data),
-    publicEncrypt: (key: unknown, data: unknown): NodeBuffer => oaep(true, key, data),
     randomBytes,
     randomFill: withCallback(randomFillSync),
     randomFillSync,
     randomInt,
     randomUUID: (): string => host.randomUUID(),
-    scrypt,
-    scryptSync,
     sign,
     Sign,
     subtle: webcrypto.subtle,
@@ -161,3 +194,7 @@ export const cryptoModule = {
     Verify,
     webcrypto,
 };
+addLazily(cryptoModule, "certificate", ["X509Certificate"]);
+addLazily(cryptoModule, "keyAgreement", ["createECDH", "diffieHellman", "ECDH", "getCurves"]);
+addLazily(cryptoModule, "rsaCipher", ["privateDecrypt", "publicEncrypt"]);
+addLazily(cryptoModule, "scrypt", ["scrypt", "scryptSync"]);

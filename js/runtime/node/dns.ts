@@ -1,46 +1,51 @@
-// node:dns: address lookups, for names that a socket of the namespace could connect to. A driver may share a lookup
+// node:dns: address, SRV and TXT lookups, for names that a socket of the namespace could connect to. A driver may share a lookup
 // between requests, so callbacks run in the background of the module instance.
 
+import type { Wait } from "../../node/dns_records";
 import { callIn, type Background } from "../background";
 import { addWaiting, removeWaiting } from "../current";
 import { host } from "../host";
 import { isIP } from "../sockets/addresses";
 import { codedError } from "../sockets/connection";
+import { loadNode } from "./library";
 
 interface Address {
     address: string;
     family: number;
 }
 
-type Options = { family?: number | string; all?: boolean } | number | undefined;
+type Options = { family?: number | string; all?: boolean; hints?: number; order?: string; verbatim?: boolean } | number | undefined;
 type Start = (name: unknown, more?: never) => Promise<unknown>;
 type Callback = (error: unknown, ...results: unknown[]) => void;
 
 const UNSUPPORTED = [
-    ...["resolveAny", "resolveCaa", "resolveCname", "resolveMx", "resolveNaptr", "resolveNs", "resolvePtr", "resolveSoa", "resolveSrv", "resolveTxt"],
-    ...["reverse", "lookupService", "getServers", "setServers"],
+    ...["resolveAny", "resolveCaa", "resolveCname", "resolveMx", "resolveNaptr", "resolveNs", "resolvePtr", "resolveSoa"],
+    ...["reverse", "lookupService", "getServers", "setServers", "setLocalAddress"],
 ];
-const ERRORS = ["NODATA", "NOTFOUND", "NOTIMP", "SERVFAIL", "CONNREFUSED", "REFUSED", "TIMEOUT", "CANCELLED"];
+const V4MAPPED = 8;
+const ERRORS = ["NODATA", "NOTFOUND", "NOTIMP", "SERVFAIL", "CONNREFUSED", "REFUSED", "TIMEOUT", "CANCELLED", "BADNAME", "BADRESP", "FORMERR"];
 
 function unsupported(name: string): never {
     throw codedError("ERR_METHOD_NOT_IMPLEMENTED", `dns.${name} is not supported in modules`);
 }
 
-function query(background: Background, name: string): Promise<string> {
-    return new Promise((resolve, reject) => {
+const waitIn = (background: Background): Wait => (start, errorOf) =>
+    new Promise((resolve, reject) => {
         const { handle } = background.state();
-        const fail = (code: string, why: string): void =>
-            reject(Object.assign(codedError(code, `getaddrinfo ${code} ${name}: ${why}`), { syscall: "getaddrinfo", hostname: name }));
-        const ticket = addWaiting(handle, { settle: (text) => resolve(text as string), fail: (why) => fail("ENOTFOUND", why) });
+        const ticket = addWaiting(handle, { settle: (text) => resolve(text as string), fail: (why) => reject(errorOf(why, false)) });
         try {
-            const cached = host.lookup(handle, ticket, name);
+            const cached = start(handle, ticket);
             if (cached === undefined) return;
             resolve(cached);
         } catch (error) {
-            fail("EACCES", (error as Error).message);
+            reject(errorOf((error as Error).message, true));
         }
         removeWaiting(handle, ticket);
     });
+
+function query(background: Background, name: string): Promise<string> {
+    const errorOf = (code: string, why: string): Error => Object.assign(codedError(code, `getaddrinfo ${code} ${name}: ${why}`), { syscall: "getaddrinfo", hostname: name });
+    return waitIn(background)((handle, ticket) => host.lookup(handle, ticket, name), (why, isDenied) => errorOf(isDenied ? "EACCES" : "ENOTFOUND", why));
 }
 
 function addressesOf(background: Background, name: string, family: number): Promise<Address[]> {
@@ -56,13 +61,14 @@ function addressesOf(background: Background, name: string, family: number): Prom
 const unsupportedFunctions = () => Object.fromEntries(UNSUPPORTED.map((name) => [name, () => unsupported(name)]));
 
 // The functions that dns and a Resolver share. watch sees each lookup.
-function resolveFunctions(background: Background, watch = (found: Promise<Address[]>) => found) {
-    const resolveFamily = (family: number) => (name: unknown) => watch(addressesOf(background, String(name), family)).then((all) => all.map((a) => a.address));
-    return {
-        resolve4: resolveFamily(4),
-        resolve6: resolveFamily(6),
-        resolve: (name: unknown, type = "A") => (type === "A" || type === "AAAA" ? resolveFamily(type === "A" ? 4 : 6)(name) : unsupported(`resolve() of ${type} records`)),
+function resolveFunctions(background: Background, watch = (found: Promise<unknown[]>) => found) {
+    const resolve = (name: unknown, type = "A"): Promise<unknown[]> => {
+        if (type === "SRV" || type === "TXT") return watch(loadNode<typeof import("../../node/dns_records")>("dnsRecords").resolveRecords(waitIn(background), String(name), type));
+        if (type !== "A" && type !== "AAAA") unsupported(`resolve() of ${type} records`);
+        return watch(addressesOf(background, String(name), type === "A" ? 4 : 6).then((all) => all.map((a) => a.address)));
     };
+    const of = (type: string) => (name: unknown, options?: { ttl?: boolean }) => (options?.ttl ? unsupported("resolve4() or resolve6() with ttl") : resolve(name, type));
+    return { resolve, resolve4: of("A"), resolve6: of("AAAA"), resolveSrv: of("SRV"), resolveTxt: of("TXT") };
 }
 
 // adapt gives a function the style of node:dns or of node:dns/promises.
@@ -75,7 +81,7 @@ function resolverClass(background: Background, adapt: (start: Start) => unknown)
             for (const [name, start] of Object.entries(resolveFunctions(background, (found) => this.#watch(found)))) Object.assign(this, { [name]: adapt(start) });
         }
 
-        #watch(found: Promise<Address[]>): Promise<Address[]> {
+        #watch(found: Promise<unknown[]>): Promise<unknown[]> {
             return new Promise((resolve, reject) => {
                 this.#pending.add(reject);
                 void found.then(resolve, reject).then(() => this.#pending.delete(reject));
@@ -93,8 +99,15 @@ export function makeDnsPromises(background: Background) {
         ...unsupportedFunctions(),
         ...resolveFunctions(background),
         lookup(name: unknown, options?: Options): Promise<Address | Address[] | undefined> {
-            const { family = 0, all = false } = typeof options === "number" ? { family: options } : (options ?? {});
-            return addressesOf(background, String(name), Number(String(family).replace("IPv", ""))).then((found) => (all ? found : found[0]));
+            const { family = 0, all = false, hints = 0, verbatim = true, order = verbatim ? "verbatim" : "ipv4first" } = typeof options === "number" ? { family: options } : (options ?? {});
+            const wanted = Number(String(family).replace("IPv", ""));
+            const direction = ["ipv6first", "verbatim", "ipv4first"].indexOf(order) - 1;
+            if (![0, 4, 6].includes(wanted) || direction < -1) throw codedError("ERR_INVALID_ARG_VALUE", "the option family or order is invalid", TypeError);
+            if (wanted === 6 && (hints & V4MAPPED) !== 0) unsupported("V4MAPPED");
+            return addressesOf(background, String(name), wanted).then((found) => {
+                found.sort((a, b) => direction * (a.family - b.family));
+                return all ? found : found[0];
+            });
         },
         Resolver: resolverClass(background, (start) => start),
         ...Object.fromEntries(ERRORS.map((name) => [name, `E${name}`])),
@@ -115,13 +128,10 @@ export function makeDns(background: Background): object {
     return {
         ...promises,
         promises,
-        lookup: withCallback(promises.lookup),
-        resolve: withCallback(promises.resolve),
-        resolve4: withCallback(promises.resolve4),
-        resolve6: withCallback(promises.resolve6),
+        ...Object.fromEntries(Object.entries({ ...resolveFunctions(background), lookup: promises.lookup }).map(([name, start]) => [name, withCallback(start)])),
         Resolver: resolverClass(background, withCallback),
         ADDRCONFIG: 32,
         ALL: 16,
-        V4MAPPED: 8,
+        V4MAPPED,
     };
 }

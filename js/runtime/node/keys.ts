@@ -71,13 +71,15 @@ export class KeyObject {
         return { modulusLength: m.size, publicExponent: BigInt(`0x${exponent}`) };
     }
 
-    export({ format, type, cipher }: Params = {}): NodeBuffer | string | Params {
+    export({ format, type, cipher, passphrase }: Params = {}): NodeBuffer | string | Params {
         const m = this.#material;
+        if ((cipher ?? passphrase) != null) throw unsupported("the options cipher and passphrase are not supported");
         if (format === "jwk") return toJwk(m);
+        if ("secret" in m && (format ?? "buffer") !== "buffer") throw unsupported('a secret key is exported as "buffer" or "jwk"');
         if ("secret" in m) return bufferOf(m.secret);
         const own = m.isPrivate === true ? "pkcs8" : "spki";
-        if (type !== own || (format !== "pem" && format !== "der") || cipher !== undefined)
-            throw unsupported(`a ${this.type} key is exported as "jwk", or without a cipher as "${own}" in "pem" or "der"`);
+        if (type !== own || (format !== "pem" && format !== "der"))
+            throw unsupported(`a ${this.type} key is exported as "jwk", or as "${own}" in "pem" or "der"`);
         const der = host.keyPart(m.key, m.isPrivate === true ? KeyPart.Pkcs8 : KeyPart.Spki) as ArrayBuffer;
         return format === "der" ? bufferOf(der) : toPem(`${this.type.toUpperCase()} KEY`, der);
     }
@@ -156,14 +158,15 @@ export function createSecretKey(key: unknown, encoding?: unknown): KeyObject {
 }
 
 // Returns the bytes of a secret that is given as data or as a key.
-export function secretOf(key: unknown): Uint8Array {
-    if (!(key instanceof KeyObject) && !(key instanceof CryptoKey)) return bytesOf(key);
+export function secretOf(key: unknown, encoding?: unknown): Uint8Array {
+    if (!(key instanceof KeyObject) && !(key instanceof CryptoKey)) return bytesOf(key, encoding);
     const m = materialOf(key instanceof KeyObject ? key : KeyObject.from(key));
     if ("secret" in m) return m.secret;
     throw nodeError(TypeError, "ERR_CRYPTO_INVALID_KEY_OBJECT_TYPE", `a ${key.type} key cannot be used as a secret`);
 }
 
-function sizeOf(kind: KeyKind, { modulusLength, namedCurve }: Params): number {
+function sizeOf(kind: KeyKind, { modulusLength, namedCurve, paramEncoding = "named" }: Params): number {
+    if (paramEncoding !== "named") throw unsupported('paramEncoding must be "named"');
     if (kind === KeyKind.Rsa) return integerIn(modulusLength, "modulusLength", 512, 4096);
     const curve = Math.max(CURVES.indexOf(String(namedCurve)), OPENSSL_CURVES.indexOf(String(namedCurve)));
     if (kind === KeyKind.Ec && curve < 0) throw unsupported(`namedCurve must be one of ${CURVES.join(", ")}`);

@@ -6,7 +6,7 @@ import { findBuiltin, registry } from "./registry";
 
 type Library = typeof import("../../node/main");
 
-const links = () => ({ builtin: findBuiltin, bytesOf, bufferOf, host, nodeError, output });
+const links = () => ({ builtin: findBuiltin, bytesOf, bufferOf, crypto: () => registry.crypto(), host, nodeError, output });
 export type Links = ReturnType<typeof links>;
 
 // The packages write "util/" to avoid Node.js's own module.

@@ -38,7 +38,7 @@ function logStream(level: Level): object {
 
 function failing(name: string): () => never {
     return () => {
-        throw Object.assign(new Error(`process.${name} is not supported in DGate modules`), { code: "ERR_NOT_SUPPORTED" });
+        throw Object.assign(new Error(`${name} is not supported in DGate modules`), { code: "ERR_NOT_SUPPORTED" });
     };
 }
 
@@ -49,7 +49,7 @@ for (let i = 1; i + 1 < flat.length; i += 2) env[flat[i] as string] = flat[i + 1
 
 export const process = {
     ...silentEmitter(),
-    ...Object.fromEntries(["abort", "chdir", "cpuUsage", "exit", "kill", "memoryUsage"].map((name) => [name, failing(name)])),
+    ...Object.fromEntries(["abort", "chdir", "cpuUsage", "exit", "kill", "memoryUsage"].map((name) => [name, failing(`process.${name}`)])),
     env,
     host: flat[0],
     nextTick,
@@ -71,3 +71,7 @@ export const process = {
     // Libraries test the result, so a module that is only a stub is undefined.
     getBuiltinModule: (name: string) => (name.startsWith("dgate") ? undefined : findBuiltin(name.replace(/^node:/, ""))),
 };
+
+// Bundles read this in place of SharedArrayBuffer.prototype (src/bundle/bundle.c). Its getters reject every value.
+const notShared = { get: failing("SharedArrayBuffer") };
+Object.defineProperty(process, "sharedArrayBufferPrototype", { value: Object.defineProperties({}, { byteLength: notShared, growable: notShared }) });

@@ -5,7 +5,7 @@ import { HashAlgorithm, host, KeyKind, Scheme } from "../host";
 import { FIELD_BYTES, type Params } from "../web/subtle/algorithms";
 import type { Asymmetric } from "../web/subtle/crypto_key";
 import { contents, element, integer, withoutLeadingZeros } from "../web/subtle/pkcs8";
-import { bufferOf, bytesOf, callBack, concat, hashNamed, nodeError, output, type NodeBuffer } from "./bytes";
+import { bufferOf, bytesOf, callBack, concat, hashNamed, integerIn, nodeError, output, type NodeBuffer } from "./bytes";
 import { privateKeyOf, publicKeyOf } from "./keys";
 
 // OpenSSL's values.
@@ -27,8 +27,9 @@ interface Signing {
 }
 
 function signingOf(algorithm: unknown, key: Asymmetric, given: unknown): Signing {
-    const { padding = constants.RSA_PKCS1_PADDING, saltLength = constants.RSA_PSS_SALTLEN_AUTO, dsaEncoding } = Object(given) as Params;
-    const salt = Number(saltLength);
+    const { padding = constants.RSA_PKCS1_PADDING, saltLength = constants.RSA_PSS_SALTLEN_AUTO, dsaEncoding = "der" } = Object(given) as Params;
+    const salt = integerIn(saltLength, "saltLength", -2, 2 ** 31 - 1);
+    if (dsaEncoding !== "der" && dsaEncoding !== "ieee-p1363") throw nodeError(TypeError, "ERR_INVALID_ARG_VALUE", 'dsaEncoding must be "der" or "ieee-p1363"');
     if (key.kind === KeyKind.Ec) return { scheme: Scheme.Ecdsa, hash: hashNamed(algorithm ?? "sha256"), salt, isDer: dsaEncoding !== "ieee-p1363" };
     if (key.kind !== KeyKind.Rsa) {
         if (algorithm != null) throw nodeError(Error, "ERR_CRYPTO_UNSUPPORTED_OPERATION", "this key takes null as the algorithm");

@@ -1,7 +1,7 @@
 // node:util: the package util, with the format() and inspect() of Node.js.
 
 import { format as formatAsConsole } from "../format";
-import { loadNode } from "./library";
+import { addLazily, loadNode } from "./library";
 import { loadPackage } from "./packages";
 
 const scope = globalThis as unknown as Record<string, unknown>;
@@ -19,10 +19,12 @@ function promisify(f: unknown): unknown {
 type Call = (...args: unknown[]) => unknown;
 const forward = (part: "inspect" | "comparisons", name: string): Call => (...args) => (loadNode<Record<string, Call>>(part)[name] as Call)(...args);
 
+const loadedInspect = () => loadNode<{ inspect: Record<string, unknown> }>("inspect").inspect;
+
 // Many packages read inspect.custom, and never call inspect().
-const inspect = Object.assign(forward("inspect", "inspect"), { custom: Symbol.for("nodejs.util.inspect.custom") });
+const inspect = Object.assign(forward("inspect", "checkedInspect"), { custom: Symbol.for("nodejs.util.inspect.custom") });
 for (const name of ["colors", "defaultOptions", "styles"])
-    Object.defineProperty(inspect, name, { get: () => loadNode<{ inspect: Record<string, unknown> }>("inspect").inspect[name] });
+    Object.defineProperty(inspect, name, { get: () => loadedInspect()[name], set: (value: unknown) => void (loadedInspect()[name] = value) });
 
 const formatWithOptions = forward("inspect", "formatWithOptions");
 
@@ -36,7 +38,6 @@ function format(...values: unknown[]): unknown {
 
 export const utilModule = {
     ...util,
-    types: { ...util.types, isPromise: (value: unknown) => value instanceof Promise }, // the package accepts any thenable
     format,
     formatWithOptions,
     inspect,
@@ -46,3 +47,4 @@ export const utilModule = {
     TextDecoder: scope.TextDecoder,
     TextEncoder: scope.TextEncoder,
 };
+addLazily(utilModule, "mime", ["MIMEParams", "MIMEType"]);

@@ -1,4 +1,4 @@
-// The web's globals of this folder: the small ones at once, the others when they are first read.
+// The web's globals of this folder: each is made when it is first read.
 
 import { atob, btoa } from "../base64";
 import { TextDecoder, TextEncoder } from "../encoding";
@@ -27,9 +27,13 @@ const STREAMS = [
     "CountQueuingStrategy",
 ] as const;
 
-export const webGlobals: Record<string, unknown> = { performance };
+const USER_TIMING = "mark measure clearMarks clearMeasures getEntries getEntriesByName getEntriesByType";
 
 export function defineLazyGlobals(): void {
+    const clock = performance; // its origin is now
+    defineLazily(["performance"], () => ({
+        performance: (require("../node/library") as typeof import("../node/library")).addLazily(clock, "userTiming", USER_TIMING.split(" ")),
+    }));
     defineLazily(["atob", "btoa"], () => ({ atob, btoa }));
     defineLazily(["Crypto", "crypto"], () => ({ Crypto, crypto }));
     defineLazily(STREAMS, () => streams() as unknown as Record<string, unknown>);

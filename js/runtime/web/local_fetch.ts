@@ -4,7 +4,7 @@ import { Headers } from "../fields";
 import { Encoding, host } from "../host";
 import { blobBytes, blobType } from "./blob";
 import { resolveBlobUrl } from "./blob_urls";
-import { normalizeMime } from "./mime";
+import { normalizeMime } from "../../shared/mime";
 import { receivedResponse, type Response } from "./response";
 
 interface LocalResponse {

@@ -22,6 +22,7 @@ extern const char js_init_hono_package[];
 extern const char js_init_hono_resources[];
 extern const char js_init_project[];
 extern const char js_types_dgate[];
+extern const char js_types_imports[];
 extern const char js_types_test[];
 extern const char js_types_web[];
 
@@ -48,6 +49,7 @@ TEMPLATES[] = {
     {".gitignore", ".dgate/\nnode_modules/\n", NULL, OPTIONAL},
     {"tsconfig.json", js_init_project, NULL, SOURCE},
     {TYPES_FOLDER "/dgate.d.ts", js_types_dgate, NULL, DECLARATION},
+    {TYPES_FOLDER "/imports.d.ts", js_types_imports, NULL, DECLARATION},
     {TYPES_FOLDER "/test.d.ts", js_types_test, NULL, DECLARATION},
     {TYPES_FOLDER "/web.d.ts", js_types_web, NULL, DECLARATION},
 };

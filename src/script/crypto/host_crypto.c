@@ -154,6 +154,20 @@ static struct hash_state *digest_of(JSContextRef ctx, size_t argc, const JSValue
     return object != NULL ? JSObjectGetPrivate(object) : NULL;
 }
 
+/* hashCopy(hash): not for an HMAC */
+static JSValueRef copy_hash(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                            const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    const struct hash_state *d = digest_of(ctx, argc, argv, 0);
+    EVP_MD_CTX *md = EVP_MD_CTX_new();
+    if (d != NULL && d->hash != NULL && md != NULL && EVP_MD_CTX_copy_ex(md, d->hash) == 1)
+        return make_object(ctx, (struct hash_state){.hash = md});
+    EVP_MD_CTX_free(md);
+    return jsvalue_throw(ctx, exception, "the hash failed");
+}
+
 static bool feed(const struct hash_state *d, struct str s)
 {
     if (s.len == 0)
@@ -498,6 +512,7 @@ static JSValueRef random_bytes(JSContextRef ctx, JSObjectRef function, JSObjectR
 const struct host_function host_crypto_functions[] = {
     {"hash", hash},
     {"hmac", hmac},
+    {"hashCopy", copy_hash},
     {"hashUpdate", update},
     {"hashDigest", digest},
     {"hashOnce", hash_once},

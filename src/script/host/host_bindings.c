@@ -25,7 +25,8 @@ static const struct host_function *const GROUPS[] = {
     host_html_functions,          host_cipher_stream_functions, host_dynamic_functions,
     host_background_functions,    host_socket_functions,        host_lookup_functions,
     host_websocket_functions,     host_pubsub_functions,        host_pubsub_events_functions,
-    host_pubsub_socket_functions, host_wasm_functions,
+    host_pubsub_socket_functions, host_wasm_functions,          host_zlib_functions,
+    host_records_functions,       host_certificate_functions,
 };
 
 /* The first groups serve most requests. A realm creates the other functions when it needs them. */

@@ -1,4 +1,4 @@
-/* Bindings for CompressionStream and node:zlib. A compressor is the private data of a JavaScript object. */
+/* Bindings for CompressionStream. A compressor is the private data of a JavaScript object. */
 #include "codec/compressor.h"
 #include "script/host/host_groups.h"
 #include "script/jsc/heap_ledger.h"
@@ -6,8 +6,7 @@
 
 /* OUTPUT_MAX exceeds what a chunk of 64 KiB and a codec's pending output can give. */
 enum { FORMAT_SIZE = 16, OUTPUT_MAX = 1024 * 1024 };
-/* For the heap limit: the state of zlib, and of brotli or zstd. */
-enum { STATE_BYTES = 256 * 1024, LARGE_STATE_BYTES = 1024 * 1024 };
+enum { STATE_BYTES = 256 * 1024 }; /* of zlib, for the heap limit */
 
 static void finalize(JSObjectRef object)
 {
@@ -37,15 +36,12 @@ static JSValueRef create(JSContextRef ctx, JSObjectRef function, JSObjectRef thi
     char space[FORMAT_SIZE];
     struct str format = {0};
     struct compressor *c = NULL;
-    if (jsvalue_into(ctx, host_argument(ctx, argc, argv, 0), space, sizeof(space), &format)) {
-        const bool is_large = str_eq(format, STR("br")) || str_eq(format, STR("zstd"));
-        c = heap_ledger_add(compressor_create(format, -1),
-                            is_large ? LARGE_STATE_BYTES : STATE_BYTES);
-    }
+    if (jsvalue_into(ctx, host_argument(ctx, argc, argv, 0), space, sizeof(space), &format))
+        c = heap_ledger_add(compressor_create(format, -1), STATE_BYTES);
     return c != NULL ? JSObjectMake(ctx, compressor_class(), c) : JSValueMakeUndefined(ctx);
 }
 
-/* compress(compressor, chunk, flush): an ArrayBuffer, which may be empty. undefined as the chunk ends the
+/* compress(compressor, chunk): an ArrayBuffer, which may be empty. undefined as the chunk ends the
  * data, and frees the compressor's memory. */
 static JSValueRef compress(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                            const JSValueRef argv[], JSValueRef *exception)
@@ -62,9 +58,7 @@ static JSValueRef compress(JSContextRef ctx, JSObjectRef function, JSObjectRef t
     struct buf out;
     const bool has_chunk = jsvalue_bytes(ctx, host_argument(ctx, argc, argv, 1), &chunk);
     buf_init(&out, OUTPUT_MAX);
-    const enum compressor_mode mode =
-        host_flag(ctx, argc, argv, 2) ? COMPRESSOR_FLUSH : COMPRESSOR_MORE;
-    const bool ok = compressor_run(c, chunk, has_chunk ? mode : COMPRESSOR_END, &out);
+    const bool ok = compressor_run(c, chunk, has_chunk ? COMPRESSOR_MORE : COMPRESSOR_END, &out);
     if (!ok || !has_chunk) {
         heap_ledger_remove(c);
         compressor_destroy(c);

@@ -44,6 +44,14 @@ export default { fetch(request: Request) {
 };
 const IMPORTED = [ASSETS['page.html'], 'text', 'SELECT 1', [[0, 255, 1], [0, 255, 1], []], 'own'];
 
+test('a package may read the prototype of SharedArrayBuffer, which stays undefined', async (t) => {
+    // As webidl-conversions does, which mongodb needs.
+    const source = `const { get } = Object.getOwnPropertyDescriptor(SharedArrayBuffer.prototype, "byteLength");
+        export function isShared(value) { try { get.call(value); return true; } catch { return false; } }`;
+    const files = { 'lib.js': source, 'app.ts': responding('import { isShared } from "./lib.js";', '[isShared(new ArrayBuffer(1)), typeof SharedArrayBuffer]') };
+    assert.deepEqual(await deployed(npmProject(t, files)), [false, 'undefined']);
+});
+
 test('text assets are strings, and binary ones ArrayBuffers', async (t) => {
     assert.deepEqual(await deployed(npmProject(t, ASSETS)), IMPORTED);
     await gateway.proxy('/fail');

@@ -3,9 +3,11 @@
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, publicEncrypt } from 'node:crypto';
 import { once } from 'node:events';
+import { rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import test, { after, before } from 'node:test';
 import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync } from 'node:zlib';
+import { TestCa } from '../lib/certificates.mjs';
 import { freePort, Gateway } from '../lib/gateway.mjs';
 
 const upstream = createServer(async (request, response) => {
@@ -19,7 +21,14 @@ const upstream = createServer(async (request, response) => {
 await once(upstream.listen(0, '127.0.0.1'), 'listening');
 
 const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 });
+const ca = new TestCa();
+const leaf = ca.issue(['a.test', '*.w.test', '::1', 'spiffe://a/b']);
+const odd = ca.run('req', '-x509', '-key', 'ca.key', '-utf8', '-subj', '/O=é, x/OU=a/OU=b', '-addext', 'extendedKeyUsage=serverAuth',
+    '-addext', 'subjectAltName=email:a@b.test,otherName:msUPN;UTF8:u\\"x', '-addext', 'authorityInfoAccess=OCSP;URI:http://o.test');
+rmSync(ca.dir, { recursive: true });
 const GIVEN = {
+    certificates: [leaf.cert, ca.cert, odd],
+    key: leaf.key,
     url: `http://127.0.0.1:${upstream.address().port}`,
     closed: `http://127.0.0.1:${await freePort()}`,
     rsa: rsa.privateKey.export({ type: 'pkcs8', format: 'pem' }),
@@ -29,6 +38,7 @@ const GIVEN = {
 };
 
 const IMPORTS = `import assert from "node:assert";
+import { isAscii, isUtf8 } from "node:buffer";
 import crypto from "node:crypto";
 import channels from "node:diagnostics_channel";
 import events, { EventEmitter, once } from "node:events";
@@ -111,8 +121,63 @@ const CASES = {
         await new Promise((done) => open.flush(done));
         return [isPaused, (await buffer(bomb)).length, String(zlib.inflateSync(open.read(), { finishFlush: 2 })),
             await text(Readable.from(["a", "b"]).pipe(zlib.createBrotliCompress()).pipe(new zlib.BrotliDecompress())), await failureOf(text(zlib.createGunzip().end("not gzip")))];`,
-    'zstd, crc32 and unsupported options of zlib': [`return [String(zlib.zstdDecompressSync(zlib.zstdCompressSync("a"))), zlib.crc32("b", zlib.crc32("a")),
-        messageOf(() => zlib.deflateSync("a", { dictionary: Buffer.from("a") }))];`, ['a', 0x9e83486d, 'the node:zlib option dictionary is not supported in DGate modules']],
+    'zlib options': `const data = Array.from({ length: 3000 }, (_, i) => "item " + ((i * i) % 977)).join(), dictionary = Buffer.from("hello");
+        const shapeOf = (options) => { const packed = zlib.deflateSync(data, options); return [packed.toString("hex", 0, 2), packed.length >> 12, String(zlib.inflateSync(packed)) === data]; };
+        const known = zlib.deflateSync("hello", { dictionary }), { buffer, engine } = zlib.inflateSync(Buffer.concat([zlib.deflateSync("a"), dictionary]), { info: true });
+        return [[{ level: 0 }, { level: 1 }, { level: 9 }, { strategy: 2 }, { windowBits: 8 }].map(shapeOf), String(zlib.inflateSync(known, { dictionary })), String(buffer), engine.bytesWritten,
+            [{ level: 10 }, { level: "1" }, { memLevel: 0 }, { maxOutputLength: 0 }, { dictionary: "a" }].map((options) => codeOf(() => zlib.deflateSync("a", options))),
+            [() => zlib.inflateSync(known), () => zlib.inflateSync(zlib.deflateSync(data), { windowBits: 9 }), () => zlib.brotliCompressSync("a", { params: { 99: 1 } }), () => zlib.brotliDecompressSync("garbage here")].map(codeOf),
+            [zlib.gzipSync("b"), Buffer.alloc(2), dictionary].map((tail) => messageOf(() => assert.fail(String(zlib.unzipSync(Buffer.concat([zlib.gzipSync("a"), tail])))))),
+            [[0, 22], [11, 10]].map(([quality, window]) => zlib.brotliCompressSync(data.slice(0, 2000), { params: { 1: quality, 2: window } })).map((packed) => [packed[0] & 15, packed.length >> 8])];`,
+    'zlib flush modes and reset': `const stream = zlib.createDeflateRaw(), seen = [];
+        for (const isReset of [false, false, true]) {
+            if (isReset) stream.reset();
+            stream.write("Hello");
+            await new Promise((done) => stream.flush(zlib.constants.Z_SYNC_FLUSH, done));
+            seen.push(stream.read().toString("hex"));
+        }
+        return [seen, stream.bytesWritten];`,
+    'zstd, crc32 and unsupported options of zlib': [`const { ZSTD_c_compressionLevel: level, ZSTD_c_checksumFlag: checksum, ZSTD_c_searchLog: search, BROTLI_PARAM_LGBLOCK: block } = zlib.constants;
+        const frames = [zlib.zstdCompressSync("a"), zlib.zstdCompressSync("b", { params: { [level]: 19, [checksum]: 1 } })], large = crypto.randomBytes(100000);
+        return [String(zlib.zstdDecompressSync(Buffer.concat(frames))), frames[1].length - frames[0].length, zlib.crc32("b", zlib.crc32("a")), codeOf(() => zlib.zstdDecompressSync(frames[0].subarray(0, -1))),
+            (await buffer(zlib.createZstdCompress().end(large).pipe(zlib.createZstdDecompress()))).equals(large),
+            ...[() => zlib.gzipSync("a", { dictionary: large }), () => zlib.zstdCompressSync("a", { params: { [search]: 9 } }), () => zlib.brotliCompressSync("a", { params: { [block]: 24 } })]
+                .map((f) => messageOf(f).split(" ")[3])];`, ['ab', 4, 0x9e83486d, 'Z_BUF_ERROR', true, 'dictionary', 'ZSTD_c_searchLog', 'BROTLI_PARAM_LGBLOCK']],
+    'copies and options of hashes': `const hash = crypto.createHash("sha256").update("a"), copy = hash.copy();
+        return [copy.update("b").digest("hex"), hash.digest("hex"), codeOf(() => hash.copy()), codeOf(() => crypto.createHash("sha1", { outputLength: 3 })),
+            crypto.createHmac("sha1", "6162", { encoding: "hex" }).digest("hex"), crypto.createCipheriv("aes-128-ecb", "00".repeat(16), null, { encoding: "hex" }).final("hex"),
+            codeOf(() => crypto.sign("sha256", Buffer.from("a"), { key: given.key, dsaEncoding: "p1363" })), codeOf(() => crypto.scryptSync("a", "b", 8, { N: 16, cost: 32 }))];`,
+    'key agreement': `const pairs = [0, 1].map(() => crypto.generateKeyPairSync("x25519")), agree = (a, b) => crypto.diffieHellman({ privateKey: a.privateKey, publicKey: b.publicKey });
+        return ["prime256v1", "secp521r1"].map((curve) => {
+            const [fixed, fresh] = [crypto.createECDH(curve).setPrivateKey("0102", "hex"), crypto.createECDH(curve)], point = fresh.generateKeys("hex", "compressed");
+            return [fixed.getPrivateKey("hex"), fixed.computeSecret(fixed.getPublicKey(null, "hybrid"), null, "hex"), crypto.ECDH.convertKey(fixed.getPublicKey(), curve, null, "hex", "compressed"),
+                fixed.computeSecret(point, "hex").equals(fresh.computeSecret(fixed.getPublicKey())),
+                [() => fixed.computeSecret(fixed.getPublicKey().fill(1, 1)), () => fixed.setPrivateKey(Buffer.alloc(66, 255)), () => crypto.createECDH("none")].map(codeOf)];
+        }).concat(agree(...pairs).equals(agree(...pairs.reverse())));`,
+    X509Certificate: `const all = given.certificates.map((pem) => new crypto.X509Certificate(pem)), [leaf, ca] = all;
+        return [all.map((c) => [c, c.subject, c.infoAccess, c.toLegacyObject(), new crypto.X509Certificate(c.raw).fingerprint, c.checkIssued(ca), c.verify(ca.publicKey), c.verify(leaf.publicKey),
+                c.checkPrivateKey(crypto.createPrivateKey(given.key)), c.checkEmail("a@b.test")]),
+            [["x.w.test"], ["x.w.test", { wildcards: false }], ["y.x.w.test"], ["y.x.w.test", { multiLabelWildcards: true }]].map((args) => leaf.checkHost(...args)), leaf.checkIP("::1"), leaf.checkIP("::2"),
+            [() => leaf.checkIP("a"), () => leaf.checkHost("a.test\\0b"), () => leaf.verify(given.key), () => new crypto.X509Certificate(leaf.raw.subarray(1))].map(codeOf)];`,
+    'isUtf8 and isAscii': `return ["a", "é", "€".repeat(30000), [0xc3], [0xc0, 0x80], [0xed, 0xa0, 0x80]].map((data) => [isUtf8(Buffer.from(data)), isAscii(Buffer.from(data))]).concat(codeOf(() => isUtf8("a")));`,
+    MIMEType: `const type = new util.MIMEType('Text/HTML; Charset="a b"; x=1;x=2'), before = [type.essence, ...type.params];
+        type.subtype = "X"; type.params.delete("x"); type.params.set("y", '"');
+        return [before, type, type.params.get("x"), [() => new util.MIMEType("a"), () => (type.type = "a b"), () => type.params.set("a", "\\n")].map(codeOf)];`,
+    'marks and measures': `performance.mark("b", { startTime: 5, detail: { a: 1 } }); performance.mark("a", { startTime: 2 });
+        const spans = [["a", "b"], [{ start: "a", duration: 7 }], [{ end: 9, duration: 4 }], [undefined, "b"]].map((args) => performance.measure("m", ...args)), marks = performance.getEntriesByType("mark");
+        performance.clearMarks("a"); performance.clearMeasures();
+        return [spans.map((span) => [span.startTime, span.duration]), marks, performance.getEntries().length, codeOf(() => performance.measure("m", "a"))];`,
+    'the oldest marks are evicted': [`for (let i = 0; i < 1001; i++) performance.mark("many");
+        return performance.getEntries().length;`, 1000],
+    'comparing the members of sets and maps': `const urls = (...names) => names.map((name) => new URL("http://" + name)), keyed = (...names) => new Map(urls(...names).map((key, i) => [key, i]));
+        return [[new Set(urls("a")), new Set(urls("b"))], [new Set(urls("a", "b")), new Set(urls("b", "a"))], [new Set(urls("a", "a")), new Set(urls("a", "b"))], [keyed("a", "b"), keyed("b", "a")], [keyed("a"), keyed("a")],
+            [new Set([1]), new Set(["1"])], [[, 1], [undefined, 1]], [new Float32Array([0]), new Float32Array([-0])], [Buffer.from("a"), new Uint8Array([97])], [new Date(1), new Date(2)], [/a/g, /a/], [NaN, NaN]]
+            .map(([a, b]) => [util.isDeepStrictEqual(a, b), codeOf(() => assert.deepEqual(a, b)), codeOf(() => assert.equal(a, b))]);`,
+    'types, constants and small options': `const values = [async function* () {}, crypto.createSecretKey(Buffer.from("a")), new Map(), { [Symbol.toStringTag]: "Map" }, 1n];
+        return [["isAsyncFunction", "isGeneratorFunction", "isKeyObject", "isCryptoKey", "isMap"].map((name) => values.map(util.types[name])), os.constants.signals.SIGTERM, codeOf(() => util.inherits(class {})),
+            url.format(new URL("http://u@xn--bcher-kva.example:81/a"), { unicode: true }), new StringDecoder("hex").write(new Uint8Array([1, 2])), util.inspect([new Headers({ a: "1" }), new URLSearchParams("a=1")])];`,
+    'options that cannot take effect fail by name': [`return [() => util.inspect({}, { showProxy: true }), () => https.get("https://127.0.0.1:1", { minVersion: "TLSv1.3" }), () => http.get(given.url, { family: 6 }),
+        () => crypto.generateKeyPairSync("ec", { namedCurve: "P-256", paramEncoding: "explicit" })].map((f) => /showProxy|minVersion|family|paramEncoding/.exec(messageOf(f))?.[0]);`, ['showProxy', 'minVersion', 'family', 'paramEncoding']],
     ciphers: `const key = Buffer.alloc(32, 1);
         return [["aes-256-cbc", 16], ["aes256", 16], ["aes-256-ctr", 16], ["aes-256-cfb", 16], ["aes-256-ofb", 16], ["aes-256-ecb", 0]].map(([name, length]) => {
             const [seal, open] = [crypto.createCipheriv, crypto.createDecipheriv].map((make) => make(name, key, length ? Buffer.alloc(length, 2) : null));

@@ -122,7 +122,7 @@ const CASES = {
         ];
     }`,
     ownerless: '({ port }) => process.getBuiltinModule("net").connect(port, "127.0.0.1")',
-    srv: '() => dns.resolveSrv("a.test", () => {})',
+    mx: '() => dns.resolveMx("a.test", () => {})',
 };
 
 let gateway, ca, pem, plain, secure, starttls;
@@ -183,7 +183,7 @@ test('failures have the codes of Node.js, and unsupported options their names', 
     assert.match((await call('open', { path: `${gateway.dir}/x.sock` })).message, /no Unix sockets/);
     assert.match((await call('open', { port, localAddress: '127.0.0.1' })).message, /localAddress is not supported/);
     assert.match((await call('secure', { port, pfx: 'x' })).message, /pfx is not supported/);
-    assert.match((await call('srv')).message, /dns.resolveSrv is not supported/);
+    assert.match((await call('mx')).message, /dns.resolveMx is not supported/);
     assert.match((await call('ownerless', plain)).message, /need an import or require/);
 });
 

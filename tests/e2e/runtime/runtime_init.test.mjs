@@ -7,7 +7,7 @@ import test from 'node:test';
 import { BIN, temporaryDirectory } from '../lib/gateway.mjs';
 
 const FILES = ['.gitignore', 'dgate.yaml', 'hello.test.ts', 'hello.ts', 'package.json', 'tsconfig.json', 'types'];
-const TYPES = ['dgate.d.ts', 'test.d.ts', 'web.d.ts'];
+const TYPES = ['dgate.d.ts', 'imports.d.ts', 'test.d.ts', 'web.d.ts'];
 
 function withFolder(fn) {
     const folder = temporaryDirectory();

@@ -1,10 +1,8 @@
 // scrypt (RFC 7914). A password hash takes about as long as the CPU limit of one run, and OpenSSL's
 // function cannot pause. This one does, so the worker serves other requests in between.
 
-import { HashAlgorithm, host } from "../host";
-import { sleep } from "../timers";
-import type { Params } from "../web/subtle/algorithms";
-import { bufferOf, bytesOf, callBack, integerIn, nodeError, type NodeBuffer } from "./bytes";
+import { callBack, hashNamed, integerIn, sleep } from "./crypto_links";
+import { bufferOf, bytesOf, host, nodeError, type Options } from "./runtime";
 
 const WORDS = 16; // of a Salsa20 block
 const BLOCKS_PER_STEP = 1024;
@@ -64,13 +62,15 @@ function* roMix(x: Int32Array, table: Int32Array): Generator<void, void> {
 }
 
 function pbkdf2(password: Uint8Array, salt: Uint8Array | Int32Array, length: number): ArrayBuffer {
-    const bytes = length === 0 ? new ArrayBuffer(0) : host.pbkdf2(HashAlgorithm.Sha256, password, salt, 1, length);
+    const bytes = length === 0 ? new ArrayBuffer(0) : host.pbkdf2(hashNamed("sha256"), password, salt, 1, length);
     if (bytes === undefined) throw nodeError(RangeError, "ERR_CRYPTO_INVALID_SCRYPT_PARAMS", "the key length, or r * p, is too large");
     return bytes;
 }
 
 // Validates the arguments at once, and returns the steps of the work.
-function derive(password: unknown, salt: unknown, length: unknown, options: Params = {}): Generator<void, NodeBuffer> {
+function derive(password: unknown, salt: unknown, length: unknown, options: Options = {}): Generator<void, Uint8Array> {
+    for (const [short, long] of Object.entries({ N: "cost", r: "blockSize", p: "parallelization" }))
+        if (options[short] !== undefined && options[long] !== undefined) throw nodeError(RangeError, "ERR_CRYPTO_SCRYPT_INVALID_PARAMETER", `${short} and ${long} are the same option`);
     const cost = integerIn(options.N ?? options.cost ?? 16384, "N", 2, 2 ** 30);
     const r = integerIn(options.r ?? options.blockSize ?? 8, "r", 1, 2 ** 16);
     const p = integerIn(options.p ?? options.parallelization ?? 1, "p", 1, 2 ** 16);
@@ -87,7 +87,7 @@ function derive(password: unknown, salt: unknown, length: unknown, options: Para
     })();
 }
 
-export function scryptSync(password: unknown, salt: unknown, length: unknown, options?: Params): NodeBuffer {
+export function scryptSync(password: unknown, salt: unknown, length: unknown, options?: Options): Uint8Array {
     const steps = derive(password, salt, length, options);
     for (;;) {
         const step = steps.next();
@@ -119,7 +119,7 @@ function waitForTurn(): Promise<unknown> {
 }
 
 export function scrypt(password: unknown, salt: unknown, length: unknown, ...rest: unknown[]): void {
-    const steps = derive(password, salt, length, rest.length > 1 ? (rest[0] as Params) : undefined);
+    const steps = derive(password, salt, length, rest.length > 1 ? (rest[0] as Options) : undefined);
     const run = (): unknown[] | Promise<unknown[]> => {
         const end = host.now() + RUN_MS;
         let step = steps.next();

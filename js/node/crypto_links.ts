@@ -1,0 +1,8 @@
+// The parts of the runtime's node:crypto that this library uses. Only its members load the files that import this.
+
+import type { Internals } from "../runtime/node/crypto";
+import { links } from "./runtime";
+
+export const { callBack, createPrivateKey, createPublicKey, der, hashNamed, integerIn, KeyObject, privateKeyOf, publicKeyOf, sleep } = links.crypto() as Internals;
+
+export type Key = InstanceType<typeof KeyObject>;
