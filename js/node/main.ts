@@ -13,6 +13,7 @@ export const comparisons = (): unknown => require("./comparisons").default;
 export const console = (): unknown => require("./console");
 export const diagnosticsChannel = (): unknown => require("./diagnostics_channel").default;
 export const dnsRecords = (): unknown => require("./dns_records");
+export const eventsOn = (): unknown => require("./events_on");
 export const http = (): unknown => require("./http/index");
 export const inspect = (): unknown => require("./inspect").default;
 export const keyAgreement = (): unknown => require("./key_agreement");

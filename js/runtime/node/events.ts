@@ -1,54 +1,20 @@
 // node:events: the package events, and the functions that it lacks.
 
-import { streams } from "../web/streams";
+import { addLazily } from "./library";
 import { loadPackage } from "./packages";
 
 type Listener = (...args: unknown[]) => void;
 
 interface Emitter {
     on(name: unknown, listener: Listener): unknown;
-    off(name: unknown, listener: Listener): unknown;
     removeListener(name: unknown, listener: Listener): unknown;
 }
 
 interface Signal {
     readonly aborted: boolean;
     readonly reason: unknown;
-    throwIfAborted(): void;
     addEventListener(type: "abort", listener: () => void): void;
     removeEventListener(type: "abort", listener: () => void): void;
-}
-
-// Returns an async iterator of the arguments of each event. An "error" event, the signal or an event in `close` ends it.
-function on(emitter: Emitter, name: unknown, { signal, close = [] }: { signal?: Signal; close?: unknown[] } = {}): AsyncIterable<unknown[]> {
-    signal?.throwIfAborted();
-    let stop = (): void => undefined;
-    const events = new (streams().ReadableStream)<unknown[]>({
-        start(controller) {
-            const take: Listener = (...args) => controller.enqueue(args);
-            const fail: Listener = (error) => {
-                stop();
-                controller.error(error);
-            };
-            const abort = (): void => fail(signal?.reason);
-            const finish = (): void => {
-                stop();
-                controller.close();
-            };
-            emitter.on(name, take);
-            for (const last of close) emitter.on(last, finish);
-            if (name !== "error") emitter.on("error", fail);
-            signal?.addEventListener("abort", abort);
-            stop = () => {
-                emitter.off(name, take);
-                emitter.off("error", fail);
-                for (const last of close) emitter.off(last, finish);
-                signal?.removeEventListener("abort", abort);
-            };
-        },
-        cancel: () => stop(),
-    });
-    return events.values();
 }
 
 interface Target {
@@ -146,7 +112,7 @@ export const eventsModule: object = Object.assign(EventEmitter, {
     captureRejectionSymbol,
     errorMonitor,
     getEventListeners,
-    on,
     once,
     setMaxListeners,
 });
+addLazily(eventsModule, "eventsOn", ["on"]);

@@ -25,9 +25,10 @@ interface StreamModule {
     promises: object;
 }
 
-const stream = loadPackage("stream") as StreamModule;
+// The browser build exports Readable in place of Stream.
+const stream = (loadPackage("stream") as { Stream: StreamModule }).Stream;
 
-function readableToWeb(readable: NodeReadable): Library.ReadableStream<unknown> {
+function readableToWeb(readable: NodeReadable, options?: { strategy?: Library.QueuingStrategy }): Library.ReadableStream<unknown> {
     const chunks = readable[Symbol.asyncIterator]();
     return new (streams().ReadableStream)<unknown>({
         pull: (controller) =>
@@ -36,7 +37,7 @@ function readableToWeb(readable: NodeReadable): Library.ReadableStream<unknown> 
                 else controller.enqueue(value instanceof Uint8Array && !readable.readableObjectMode ? new Uint8Array(value) : value);
             }),
         cancel: () => void readable.destroy(),
-    });
+    }, options?.strategy);
 }
 
 const untilDone = (run: (done: Done) => void): Promise<void> =>

@@ -47,7 +47,7 @@ import https from "node:https";
 import os from "node:os";
 import path from "node:path";
 import querystring from "node:querystring";
-import { Readable } from "node:stream";
+import Stream, { Readable, Writable } from "node:stream";
 import { buffer, json, text } from "node:stream/consumers";
 import { StringDecoder } from "node:string_decoder";
 import timers from "node:timers/promises";
@@ -92,6 +92,15 @@ const CASES = {
         const count = emitter.once("a", reject).on("a", () => {}).listenerCount("a", reject), caught = once(emitter, "error");
         emitter.emit("a", "why");
         return [seen, count, await caught, emitter.listenerCount("a"), new Readable() instanceof EventEmitter, events === EventEmitter];`,
+    'events.on() yields the events before a failure': `const emitter = Object.assign(new EventEmitter(), { pause: () => seen.push("pause"), resume: () => seen.push("resume") }), seen = [];
+        const values = events.on(emitter, "a", { highWaterMark: 1 });
+        emitter.emit("a", 1); emitter.emit("a", 2); emitter.emit("error", new RangeError());
+        try { for await (const value of values) seen.push(value); } catch (error) { seen.push(error.name); }
+        return [seen, emitter.listenerCount("a"), codeOf(() => events.on(emitter, "a", { signal: AbortSignal.abort() }))];`,
+    'the default export of stream, and the strategy of toWeb()': `const sizes = [], strategy = { highWaterMark: 9, size: (chunk) => sizes.push(chunk) };
+        const web = Readable.toWeb(Readable.from(["a"]), { strategy });
+        while (sizes.length === 0) await timers.setTimeout(1);
+        return [new Writable() instanceof Stream, Stream === Readable, await text(web)];`,
     'timer objects': `const seen = [], wait = () => timers.setTimeout(20);
         const again = setTimeout(() => seen.push("again"), 1), closed = setTimeout(() => seen.push("closed"), 1);
         clearTimeout(closed); closed.refresh();
