@@ -15,7 +15,6 @@ interface Facts {
     to: [text: string, seconds: number];
     serial: string;
     ca: boolean;
-    size: number; // of its DER
     names?: Pair[];
     access?: [method: string, location: Pair][];
     usages?: string[];
@@ -82,13 +81,11 @@ export class X509Certificate {
         const bytes = bytesOf(given);
         const pem = /^-----BEGIN ((?:X509 |TRUSTED )?CERTIFICATE)-----([\s\w+/=]*)-----END \1-----/m.exec(bufferOf(bytes).toString("latin1"));
         // DER comes first, because its fields can hold the text of another certificate.
-        let der = bytes;
-        let state = host.certificateOpen(der);
-        if (state === undefined && pem !== null) state = host.certificateOpen((der = bytesOf((pem[2] as string).replace(/\s/g, ""), "base64")));
+        const state = host.certificateOpen(bytes) ?? host.certificateOpen(bytesOf((pem?.[2] ?? "").replace(/\s/g, ""), "base64"));
         if (state === undefined) throw nodeError(Error, "ERR_OSSL_PEM_NO_START_LINE", "the data is not a PEM or DER certificate of at most 64 KiB");
         this.#state = state;
         this.#facts = JSON.parse(host.certificateFacts(state)) as Facts;
-        this.#der = new Uint8Array(der.subarray(0, this.#facts.size));
+        this.#der = new Uint8Array(host.certificateDer(state, false));
     }
 
     get subject(): string | undefined {
@@ -146,7 +143,7 @@ export class X509Certificate {
     }
 
     get publicKey(): Key {
-        return (this.#publicKey ??= createPublicKey(this.toString()));
+        return (this.#publicKey ??= createPublicKey({ key: host.certificateDer(this.#state, true), format: "der", type: "spki" }));
     }
 
     #fingerprint(hash: string): string {

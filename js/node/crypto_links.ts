@@ -1,4 +1,4 @@
-// The parts of the runtime's node:crypto that this library uses. Only its members load the files that import this.
+// The parts of the runtime's node:crypto that this library uses. A file that imports this must load through node:crypto.
 
 import type { Internals } from "../runtime/node/crypto";
 import { links } from "./runtime";

@@ -2,7 +2,9 @@
 
 import { bufferOf } from "./runtime";
 
-const body = (stream: unknown): Promise<Response> => new Promise((resolve) => resolve(new Response(stream as AsyncIterable<Uint8Array>)));
+// Only the iterator is passed on, because a Response rejects a ReadableStream of strings.
+const chunksOf = (stream: unknown) => ({ [Symbol.asyncIterator]: () => (stream as AsyncIterable<Uint8Array>)[Symbol.asyncIterator]() });
+const body = (stream: unknown): Promise<Response> => new Promise((resolve) => resolve(new Response(chunksOf(stream))));
 const arrayBuffer = (stream: unknown) => body(stream).then((response) => response.arrayBuffer());
 
 export default {

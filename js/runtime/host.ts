@@ -441,6 +441,7 @@ export interface Host {
     // src/script/crypto/host_certificate.c
     certificateOpen(der: Uint8Array): object | undefined;
     certificateFacts(certificate: object): string; // JSON
+    certificateDer(certificate: object, ofKey: boolean): ArrayBuffer;
     certificateMatch(certificate: object, kind: number, name: string, flags: number): string | undefined | false;
     certificateIssued(certificate: object, issuer: object): boolean;
     certificateVerify(key: object, certificate: object): boolean;

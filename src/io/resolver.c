@@ -682,6 +682,7 @@ static void on_records_answer(void *arg, int status, int timeouts, unsigned char
         q->result.status = RESOLVER_RECORDS_NONE;
     else
         q->result.status = RESOLVER_RECORDS_FAILED;
+    /* Also for NONE, where it tells a missing name from missing records. */
     q->result.error = status != ARES_SUCCESS ? ares_strerror(status) : NULL;
     loop_schedule(q->resolver->loop, &q->task);
 }

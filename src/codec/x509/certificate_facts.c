@@ -195,13 +195,13 @@ json_t *certificate_facts_of(X509 *x)
 {
     const X509_NAME *subject = X509_get_subject_name(x);
     const X509_NAME *issuer = X509_get_issuer_name(x);
-    json_t *all = json_pack(
-        "{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:b, s:i, s:o*, s:o*, s:o*}", "subject",
-        name_text(subject, LINES), "issuer", name_text(issuer, LINES), "subjectAttributes",
-        attributes_of(subject), "issuerAttributes", attributes_of(issuer), "from",
-        time_of(X509_get0_notBefore(x)), "to", time_of(X509_get0_notAfter(x)), "serial",
-        serial_of(x), "ca", X509_check_ca(x) == 1, "size", i2d_X509(x, NULL), "names", alt_names(x),
-        "access", access_methods(x), "usages", extended_usages(x));
+    json_t *all = json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:b, s:o*, s:o*, s:o*}", "subject",
+                            name_text(subject, LINES), "issuer", name_text(issuer, LINES),
+                            "subjectAttributes", attributes_of(subject), "issuerAttributes",
+                            attributes_of(issuer), "from", time_of(X509_get0_notBefore(x)), "to",
+                            time_of(X509_get0_notAfter(x)), "serial", serial_of(x), "ca",
+                            X509_check_ca(x) == 1, "names", alt_names(x), "access",
+                            access_methods(x), "usages", extended_usages(x));
     ERR_clear_error();
     return all;
 }

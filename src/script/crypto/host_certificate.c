@@ -83,6 +83,27 @@ static JSValueRef facts(JSContextRef ctx, JSObjectRef function, JSObjectRef this
     return v;
 }
 
+/* certificateDer(certificate, ofKey): its encoding, or that of its SubjectPublicKeyInfo */
+static JSValueRef encode(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                         const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    const X509 *x = certificate_of(ctx, argc, argv, 0);
+    unsigned char *der = NULL;
+    int n = 0;
+    if (x != NULL && host_flag(ctx, argc, argv, 1))
+        n = i2d_X509_PUBKEY(X509_get_X509_PUBKEY(x), &der);
+    else if (x != NULL)
+        n = i2d_X509(x, &der);
+    const JSValueRef v =
+        n > 0 ? jsvalue_array_buffer(ctx, (struct str){(const char *)der, (size_t)n}, exception)
+              : jsvalue_throw(ctx, exception, "cannot read the certificate");
+    OPENSSL_free(der);
+    ERR_clear_error();
+    return v;
+}
+
 /* certificateMatch(certificate, kind, name, flags): the name that matches, undefined if none does,
  * or false for a malformed name. kind is the tag of a GeneralName; flags are X509_CHECK_FLAG_*. */
 static JSValueRef match(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
@@ -145,7 +166,11 @@ static JSValueRef verify(JSContextRef ctx, JSObjectRef function, JSObjectRef thi
 }
 
 const struct host_function host_certificate_functions[] = {
-    {"certificateOpen", open_certificate}, {"certificateFacts", facts},
-    {"certificateMatch", match},           {"certificateIssued", issued},
-    {"certificateVerify", verify},         {NULL, NULL},
+    {"certificateOpen", open_certificate},
+    {"certificateFacts", facts},
+    {"certificateDer", encode},
+    {"certificateMatch", match},
+    {"certificateIssued", issued},
+    {"certificateVerify", verify},
+    {NULL, NULL},
 };

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/container.h"
+#include "base/mem.h"
 #include "codec/tuned_codec.h"
 #include "script/host/host_groups.h"
 #include "script/jsc/heap_ledger.h"
@@ -81,14 +82,12 @@ static JSValueRef run(JSContextRef ctx, JSObjectRef function, JSObjectRef this, 
 {
     (void)function;
     (void)this;
-    unsigned char out[CHUNK_MAX];
     const double flush = host_number(ctx, argc, argv, 2);
     const double capacity = host_number(ctx, argc, argv, 3);
     JSObjectRef object = object_of(ctx, argc, argv);
     struct tuned_codec *c = object != NULL ? JSObjectGetPrivate(object) : NULL;
     struct tuned_codec_step s = {
         .flush = flush >= 0 && flush <= FLUSH_MAX ? (int)flush : 0,
-        .out = out,
         .capacity = capacity >= 1 && capacity < CHUNK_MAX ? (size_t)capacity : CHUNK_MAX,
     };
     if (c == NULL)
@@ -96,6 +95,7 @@ static JSValueRef run(JSContextRef ctx, JSObjectRef function, JSObjectRef this, 
     if (!jsvalue_bytes(ctx, host_argument(ctx, argc, argv, 1), &s.in) || s.in.len > CHUNK_MAX)
         return jsvalue_throw(ctx, exception, "the chunk is too large");
     const size_t given = s.in.len;
+    s.out = mem_alloc(s.capacity);
     const enum tuned_codec_status status = tuned_codec_run(c, &s);
     const bool has_failed = status == TUNED_CODEC_FAILED;
     if (has_failed)
@@ -107,8 +107,9 @@ static JSValueRef run(JSContextRef ctx, JSObjectRef function, JSObjectRef this, 
         JSValueMakeNumber(ctx, has_failed ? s.error : (double)(given - s.in.len)),
         has_failed
             ? jsvalue_text(ctx, str_of(s.message))
-            : jsvalue_array_buffer(ctx, (struct str){(const char *)out, s.produced}, exception),
+            : jsvalue_array_buffer(ctx, (struct str){(const char *)s.out, s.produced}, exception),
     };
+    free(s.out);
     if (*exception != NULL)
         return JSValueMakeUndefined(ctx);
     return JSObjectMakeArray(ctx, ARRAY_LEN(result), result, exception);
