@@ -34,7 +34,7 @@ class Comparison {
 
     equal(a: unknown, b: unknown): boolean {
         if (Object.is(a, b)) return true;
-        if (!isObject(a) || !isObject(b)) return !this.isStrict && !isObject(a) && !isObject(b) && a == b; // eslint-disable-line eqeqeq -- the loose mode
+        if (!isObject(a) || !isObject(b)) return !this.isStrict && !isObject(a) && !isObject(b) && a == b;
         const partners = this.#open.get(a) ?? new Set<object>();
         if (partners.has(b)) return true;
         this.#open.set(a, partners.add(b));

@@ -83,7 +83,7 @@ const PARAMS: { prefix: string; max: Record<string, number>; defaults: Record<st
     { prefix: "BROTLI_DECODER_PARAM_", max: { DISABLE_RING_BUFFER_REALLOCATION: 1, LARGE_WINDOW: 0 }, defaults: {} },
     {
         prefix: "BROTLI_PARAM_",
-        max: { MODE: 2, QUALITY: 11, LGWIN: 24, LGBLOCK: 18, DISABLE_LITERAL_CONTEXT_MODELING: 1, SIZE_HINT: INT_MAX, LARGE_WINDOW: 0, NPOSTFIX: 3, NDIRECT: 120 },
+        max: { MODE: 2, QUALITY: 11, LGWIN: 22, LGBLOCK: 18, DISABLE_LITERAL_CONTEXT_MODELING: 1, SIZE_HINT: INT_MAX, LARGE_WINDOW: 0, NPOSTFIX: 3, NDIRECT: 120 },
         defaults: { QUALITY: 5, LGWIN: 20 }, // Node.js's quality of 11 would reach the CPU limit with a small page
     },
     { prefix: "ZSTD_d_", max: { windowLogMax: 24 }, defaults: { windowLogMax: 24 } },

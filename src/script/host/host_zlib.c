@@ -8,8 +8,10 @@
 #include "script/host/host_groups.h"
 #include "script/jsc/heap_ledger.h"
 #include "script/jsc/jsvalue.h"
+#include "script/vm_entry.h"
 
 enum { PARAMETERS_MAX = 32, CHUNK_MAX = 65536, DICTIONARY_MAX = 16 * 1024 * 1024, FLUSH_MAX = 5 };
+enum { LARGE_BYTES = 1024 * 1024 };
 
 static void finalize(JSObjectRef object)
 {
@@ -42,6 +44,14 @@ static void close_object(JSObjectRef object)
 {
     finalize(object);
     (void)JSObjectSetPrivate(object, NULL);
+}
+
+/* One step can allocate tens of MiB, too fast for the periodic check of the heap limit. */
+static bool exceeds_heap_limit(const struct tuned_codec *c)
+{
+    const struct script_vm *vm = vm_entry_vm();
+    return tuned_codec_size(c) > LARGE_BYTES &&
+           heap_ledger_bytes(vm->entry->realm->memory.account) > vm->limits.heap_bytes;
 }
 
 /* zlibOpen(format, isEncoder, parameters, dictionary, length): undefined if an option is invalid */
@@ -102,6 +112,11 @@ static JSValueRef run(JSContextRef ctx, JSObjectRef function, JSObjectRef this, 
         close_object(object);
     else
         (void)heap_ledger_add(c, tuned_codec_size(c));
+    if (!has_failed && exceeds_heap_limit(c)) {
+        close_object(object);
+        free(s.out);
+        return jsvalue_throw(ctx, exception, "the open zlib streams exceed limits.module_heap_mb");
+    }
     const JSValueRef result[] = {
         JSValueMakeNumber(ctx, status),
         JSValueMakeNumber(ctx, has_failed ? s.error : (double)(given - s.in.len)),

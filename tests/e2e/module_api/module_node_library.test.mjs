@@ -152,6 +152,11 @@ const CASES = {
             (await buffer(zlib.createZstdCompress().end(large).pipe(zlib.createZstdDecompress()))).equals(large),
             ...[() => zlib.gzipSync("a", { dictionary: large }), () => zlib.zstdCompressSync("a", { params: { [search]: 9 } }), () => zlib.brotliCompressSync("a", { params: { [block]: 24 } })]
                 .map((f) => messageOf(f).split(" ")[3])];`, ['ab', 4, 0x9e83486d, 'Z_BUF_ERROR', true, 'dictionary', 'ZSTD_c_searchLog', 'BROTLI_PARAM_LGBLOCK']],
+    'open zlib streams stay within the heap limit': [`const all = Array.from({ length: 12 }, () => zlib.createBrotliCompress({ params: { 1: 9 } }).on("error", () => {}));
+        for (const stream of all) { stream.write("a"); stream.flush(); }
+        const messages = all.map((stream) => stream.errored?.message ?? null);
+        for (const stream of all) stream.destroy();
+        return [messages[0], messages.at(-1)];`, [null, 'the open zlib streams exceed limits.module_heap_mb']],
     'copies and options of hashes': `const hash = crypto.createHash("sha256").update("a"), copy = hash.copy();
         return [copy.update("b").digest("hex"), hash.digest("hex"), codeOf(() => hash.copy()), codeOf(() => crypto.createHash("sha1", { outputLength: 3 })),
             crypto.createHmac("sha1", "6162", { encoding: "hex" }).digest("hex"), crypto.createCipheriv("aes-128-ecb", "00".repeat(16), null, { encoding: "hex" }).final("hex"),
