@@ -80,11 +80,12 @@ static json_t *parse(struct str message, const struct str *name, enum dns_reader
         const size_t len = dns_reader_number(&r, 2);
         const size_t end = r.at + len;
         r.bad = r.bad || end > message.len;
-        if (!r.bad && has_name && has_type && is_internet)
+        if (!r.bad && has_name && has_type && is_internet) {
             (void)json_array_append_new(values, name != NULL ? read_value(&r, type, end)
                                                              : read_strings(&r, end));
-        else
+        } else {
             r.at = end;
+        }
         r.bad = r.bad || r.at != end;
     }
     if (!r.bad)
