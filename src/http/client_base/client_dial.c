@@ -97,12 +97,19 @@ static enum exchange_reset_code code_of(int error, const union resolver_address 
 static void record_failure(struct client_dial *d, uint32_t i, const char *reason)
 {
     char address[RESOLVER_TEXT_SIZE];
+    d->end.error = 0;
     if (socket_path_is_host(d->target.host)) {
         (void)snprintf(d->detail, sizeof(d->detail), "%.*s: %s", STR_ARG(d->target.host), reason);
         return;
     }
     resolver_address_text(&d->answer.v[i], address);
     (void)snprintf(d->detail, sizeof(d->detail), "%s: %s", address, reason);
+}
+
+static void record_error(struct client_dial *d, uint32_t i, int error)
+{
+    record_failure(d, i, strerrordesc_np(error));
+    d->end.error = error;
 }
 
 /* TLS. */
@@ -190,7 +197,7 @@ static void on_attempt(struct client_dial *d, struct sock *s, uint32_t i)
     sock_close(s);
     d->open--;
     d->code = code_of(error, &d->answer.v[i]);
-    record_failure(d, i, strerrordesc_np(error));
+    record_error(d, i, error);
     try_next(d);
 }
 
@@ -272,7 +279,7 @@ static bool attempt(struct client_dial *d, uint32_t i)
     }
     if (d->code == EXCHANGE_CONNECT)
         d->code = code_of(errno, a);
-    record_failure(d, i, strerrordesc_np(errno));
+    record_error(d, i, errno);
     descriptors_return(ticket);
     return false;
 }
@@ -365,7 +372,7 @@ static void attempt_unix(struct client_dial *d)
     } else if (error == EAGAIN) {
         timeout_set(&d->timer, BACKLOG_RETRY_MS);
     } else {
-        record_failure(d, 0, strerrordesc_np(error));
+        record_error(d, 0, error);
         fail(d, code_of(error, &d->answer.v[0]), d->detail);
     }
 }

@@ -31,6 +31,7 @@ struct client_dial_end {
     const struct exchange_reset *why; /* NULL: connected */
     union resolver_address address;   /* AF_UNSPEC: none was reached */
     struct exchange_peer peer;
+    int error; /* the errno of the last attempt that failed; 0: none, or a guard denied it */
 };
 
 /* Called once from the loop, unless the dial is canceled. The dial is freed afterwards. */

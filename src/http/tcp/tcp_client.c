@@ -1,7 +1,6 @@
 #include "http/tcp/tcp_client.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -116,19 +115,14 @@ static void recheck(struct tcp_client *c)
         fail(c, "EACCES", denied);
 }
 
-/* The dialer has only the text of the last attempt's error. Any other text is a guard's. */
-static const char *code_of(const struct exchange_reset *why)
+static const char *code_of(const struct client_dial_end *end)
 {
-    static const int errors[] = {ECONNREFUSED, ECONNRESET,   EHOSTUNREACH, ENETUNREACH,
-                                 ETIMEDOUT,    EAFNOSUPPORT, EADDRNOTAVAIL};
-    if (why->code == EXCHANGE_RESOLVE)
+    if (end->why->code == EXCHANGE_RESOLVE)
         return "ENOTFOUND";
-    if (why->code == EXCHANGE_DESCRIPTORS || why->code == EXCHANGE_OVERLOADED)
+    if (end->why->code == EXCHANGE_DESCRIPTORS || end->why->code == EXCHANGE_OVERLOADED)
         return "EMFILE";
-    for (size_t i = 0; i < ARRAY_LEN(errors); i++)
-        if (str_ends(str_of(why->detail), str_of(strerrordesc_np(errors[i]))))
-            return strerrorname_np(errors[i]);
-    return "EACCES";
+    const char *name = end->error != 0 ? strerrorname_np(end->error) : NULL;
+    return name != NULL ? name : "EACCES";
 }
 
 static void on_dialed(void *user, const struct client_dial_end *end)
@@ -145,7 +139,7 @@ static void on_dialed(void *user, const struct client_dial_end *end)
     }
     const char *detail = end->why->detail != NULL ? end->why->detail : "cannot connect";
     (void)snprintf(prefix, sizeof(prefix), "%s:%u: ", c->target.host.p, (unsigned)c->target.port);
-    fail(c, code_of(end->why),
+    fail(c, code_of(end),
          str_starts(str_of(detail), str_of(prefix)) ? detail + strlen(prefix) : detail);
 }
 
