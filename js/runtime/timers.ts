@@ -98,7 +98,8 @@ export function sweepTimers(isAlive: (handle: number) => boolean): void {
     for (const [ticket, handle] of owners) if (!isAlive(handle)) owners.delete(ticket);
 }
 
-const timeout = (...timer: Parameters<typeof start>): Timeout => new Timeout(() => start(...timer), stop);
+const timeout = (name: string, callback: unknown, ms: unknown, repeat: boolean, args: unknown[]): Timeout =>
+    new Timeout(() => start(name, callback, ms, repeat, args), stop);
 const clear = (timer: unknown): void => (timer instanceof Timeout ? void timer.close() : stop(timer));
 
 export const timers = {

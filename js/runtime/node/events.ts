@@ -51,6 +51,7 @@ function addAbortListener(signal: Signal, listener: Listener): object {
 }
 
 interface Methods {
+    _events?: Record<string, Listener | Listener[] | undefined>;
     emit(name: unknown, ...args: unknown[]): boolean;
     listenerCount(name: unknown, listener?: unknown): number;
     listeners(name: unknown): unknown[];
@@ -97,11 +98,26 @@ function getEventListeners(source: { listeners?(name: unknown): unknown[] }, nam
 
 const errorMonitor = Symbol("events.errorMonitor");
 const { emit, listenerCount } = Base.prototype;
-Base.prototype.emit = function (this: Methods, name, ...args) {
+
+function emitAny(this: Methods, name: unknown, ...args: unknown[]): boolean {
     if (name === "error") emit.call(this, errorMonitor, ...args);
     else if (capturing.has(this)) return emitCapturing(this, name, args);
     return emit.call(this, name, ...args);
+}
+
+// Most events have at most one listener and two arguments. They need no array.
+/* eslint-disable prefer-rest-params */
+Base.prototype.emit = function (this: Methods, name, first, second) {
+    const listeners = this._events?.[name as string];
+    const count = arguments.length - 1;
+    if (listeners === undefined && name !== "error") return false;
+    if (typeof listeners !== "function" || name === "error" || count > 2 || capturing.has(this)) return Reflect.apply(emitAny, this, arguments) as boolean;
+    if (count === 2) listeners.call(this, first, second);
+    else if (count === 1) listeners.call(this, first);
+    else listeners.call(this);
+    return true;
 };
+/* eslint-enable prefer-rest-params */
 Base.prototype.listenerCount = function (this: Methods, name, listener) {
     return listener == null ? listenerCount.call(this, name) : this.listeners(name).filter((other) => other === listener).length;
 };

@@ -6,7 +6,7 @@ import { currentContext } from "../current";
 import { host } from "../host";
 import { streamModule } from "../node/stream";
 import { startTimer, stopTimer } from "../timers";
-import { Buffer } from "../web/buffer";
+import { bufferOver } from "../web/buffer";
 import { isIP, portOf } from "./addresses";
 import { codedError, Connection, WRITE_MAX, type Facts, type Listener } from "./connection";
 
@@ -166,7 +166,7 @@ export class Socket extends Duplex {
     }
 
     #receive(bytes: ArrayBuffer): void {
-        const chunk = (Buffer.from as (bytes: ArrayBuffer) => Uint8Array)(bytes);
+        const chunk = bufferOver(bytes);
         const state = this._readableState;
         this.bytesRead += chunk.length;
         this.#touch();

@@ -46,6 +46,23 @@ const CASES = {
             return seen;
         };
         return [await Promise.all([s.run("a", probe), s.run("b", probe)]), s.getStore()];`,
+    'views, copies and writes of a Buffer': `
+        const ends = [undefined, 0, 2, 6, 9, -2, -9, 1.5, "3", NaN, null], fresh = () => Buffer.from("-abcdef").subarray(1);
+        const views = ends.flatMap((a) => ends.map((b) => [fresh().slice(a, b).toString(), fresh().subarray(a, b).toString()]));
+        const places = [undefined, 0, 1, 4, 6], overlapping = (at, a, b) => { const x = fresh(); return [x.copy(x.subarray(1), at, a, b), x.toString()]; };
+        const copies = [undefined, 0, 1, 4].flatMap((at) => [undefined, 0, 1, 4].flatMap((a) => places.map((b) => overlapping(at, a, b))));
+        const writes = [["xy"], ["xy", 1], ["xy", 5], ["é", 1, "utf8"], ["xy", 1, 1], ["7a", 1, "hex"], ["xy", 0, undefined, "utf16le"], ["-_8", "base64url"]]
+            .map((args) => { const x = fresh(); return [x.write(...args), x.toString("hex")]; });
+        const whole = fresh(); whole.slice(1, 3).fill(48);
+        const made = [Buffer.alloc(2), Buffer.allocUnsafe(2), Buffer.from("a"), Buffer.from([1]), Buffer.concat([whole]), whole.subarray(1), whole.map((n) => n)];
+        return [views, copies, writes, whole.toString(), made.map((x) => Object.getPrototypeOf(x) === Buffer.prototype && x.constructor === Buffer && Buffer.isBuffer(x)),
+            Buffer.alloc(9, "base64url").toString(), [-1, "1", 2 ** 53].map((size) => codeOf(() => Buffer.allocUnsafe(size)) !== "no error")];`,
+    'emit() passes exactly its arguments': `
+        const emitter = new EventEmitter(), seen = [];
+        function listener(...args) { seen.push([this === emitter, args.length, args]); }
+        emitter.on("one", listener).on("two", listener).once("two", listener);
+        const results = ["none", "one", "two"].flatMap((name) => [[], [undefined], [1, 2], [1, 2, 3]].map((args) => emitter.emit(name, ...args)));
+        return [results, seen, codeOf(() => emitter.emit("error", new RangeError("a")))];`,
     'snapshots and AsyncResource': `
         const s = new AsyncLocalStorage();
         const [snapshot, bound, resource] = s.run(1, () => [AsyncLocalStorage.snapshot(), AsyncResource.bind((n) => s.getStore() + n), new AsyncResource("r")]);
