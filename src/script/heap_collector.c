@@ -149,8 +149,12 @@ void heap_collector_housekeep(struct script_vm *vm, bool is_busy)
     const bool is_due =
         is_urgent || c->busy_ticks >= BUSY_TICKS_MAX || growth > c->floor_bytes + STEP;
     const uint64_t rest_ms = c->cost_us * (is_urgent ? IDLE_SHARE : BUSY_SHARE) / US_PER_MS;
-    if (is_due && loop_now_ms(vm->loop) - c->started_ms >= rest_ms)
-        collect(vm, growth, true);
+    if (!is_due || loop_now_ms(vm->loop) - c->started_ms < rest_ms)
+        return;
+    collect(vm, growth, true);
+    /* The allocator's own scavenger leaves the caches of a thread that has become idle. */
+    if (!is_busy && growth <= SMALL_HEAP && jsc_release_free_memory != NULL)
+        jsc_release_free_memory();
 }
 
 /* Returns the size halfway from there to the limit, but at least a step further. */
