@@ -5,11 +5,12 @@
 //
 // TypeScript compiles each file to CommonJS. The variables that hold a file's imports are then
 // replaced by expressions that load the imported file. `import "./file"` and require() load at once.
-// npm packages are bundled together by esbuild, so that they share their dependencies.
+// esbuild bundles each npm package into one such file.
+// OUT.js has the main script and one script for each part, each followed by a NUL.
 import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname, resolve } from 'node:path';
+import { dirname, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import esbuild from 'esbuild';
 
@@ -19,6 +20,22 @@ const ROOT = resolve('js/runtime');
 const MAIN = `${ROOT}/main`;
 const TARGET = 'safari16.4';
 const CACHE = `${process.argv[2]}.cache.json`; // the last run's output for each file, by the hash of its inputs
+
+// A worker parses a part only when it needs one of its files. The first match counts. All other files are in the main
+// script, which is number 0. Each npm package is a part too.
+const PARTS = [
+    /^html\//,
+    /^sockets\/|^node\/(net|tls|dns)$/,
+    /^wasm\//,
+    /^websocket\/|^web\/websocket|^builtins\/pubsub$/,
+    /^node\/(?!(library|packages|process|registry)$)/,
+    /^web\/subtle\//,
+    /^web\/(url|search_params$)/,
+    /^web\/(blob$|buffer|caches|clone|compression|form_data|messages)/,
+    /^builtins\/(?!index$|http$)|^jwt$/,
+    /^script_/,
+];
+const SCRIPTS_MAX = 16; // JS_SHARDS_LIBRARY_PARTS
 
 function readCache() {
     try {
@@ -63,7 +80,10 @@ function compile() {
 const compiled = compile();
 const ids = new Map(); // by path, or by the name of a package
 const bodies = []; // by id
+const uses = []; // by id: the ids that its body refers to
 const packages = [];
+const inputs = {}; // of the packages, as in esbuild's metafile
+const partOf = key => 1 + (compiled.has(key) ? PARTS.findIndex(pattern => pattern.test(relative(ROOT, key))) : PARTS.length + packages.indexOf(key));
 
 // The core: the files that main.ts imports as `import "./file"`, in that order.
 const core = [...compiled.get(MAIN).matchAll(/^require\("(.+)"\);$/gm)].map(match => resolve(ROOT, match[1]));
@@ -72,6 +92,22 @@ const core = [...compiled.get(MAIN).matchAll(/^require\("(.+)"\);$/gm)].map(matc
 function isLoadedBefore(id, user) {
     const at = core.findIndex(path => ids.get(path) === id);
     return at >= 0 && (!core.includes(user) || at < core.indexOf(user));
+}
+
+/** Returns the body of the function that runs a package. */
+function bundlePackage(name) {
+    const { outputFiles, metafile } = esbuild.buildSync({
+        stdin: { contents: `module.exports = require(${JSON.stringify(name)});`, resolveDir: ROOT },
+        bundle: true,
+        format: 'cjs',
+        platform: 'browser',
+        target: TARGET,
+        metafile: true,
+        write: false,
+    });
+    packages.push(name);
+    Object.assign(inputs, metafile.inputs);
+    return `const module = { __proto__: null };\n${outputFiles[0].text}\nexports = module.exports;`;
 }
 
 /** Returns the id of what `from` imports as `name`, and adds it to the bundle. */
@@ -86,8 +122,10 @@ function idOf(name, from) {
     if (!ids.has(key)) {
         const id = ids.size;
         ids.set(key, id);
-        bodies[id] = compiled.has(key) ? rewrite(key) : `exports = $package(${packages.push(key) - 1});`;
+        uses[id] = new Set();
+        bodies[id] = compiled.has(key) ? rewrite(key) : bundlePackage(key);
     }
+    uses[ids.get(from)]?.add(ids.get(key));
     return ids.get(key);
 }
 
@@ -123,6 +161,11 @@ function rewrite(path) {
         const id = idOf(name, path);
         return isLoadedBefore(id, path) ? `$${id}` : `($${id} ?? $load(${id}))`;
     };
+    const probe = name => {
+        if (partOf(resolve(dirname(path), name)) !== partOf(path))
+            throw new Error(`${path}.ts: ifLoaded("${name}") needs both files in the same part`);
+        return `$${idOf(name, path)}`;
+    };
     const imports = new Map(file.statements.map(importOf).filter(Boolean).map(i => [i.name, i.from]));
     const edits = [];
     const replace = (node, by) => edits.push([node.getStart(), node.end, by]);
@@ -132,7 +175,7 @@ function rewrite(path) {
         if (required !== undefined)
             replace(node, use(required));
         else if (probed !== undefined)
-            replace(node, `$${idOf(probed, path)}`);
+            replace(node, probe(probed));
         else if (ts.isIdentifier(node) && imports.has(node.text))
             replace(node, use(imports.get(node.text)));
         else
@@ -152,48 +195,63 @@ function rewrite(path) {
 
 idOf('./main', MAIN);
 
-const npm = esbuild.buildSync({
-    stdin: { contents: `module.exports = [${packages.map(name => `() => require(${JSON.stringify(name)})`)}];`, resolveDir: ROOT },
-    bundle: true,
-    format: 'cjs',
-    platform: 'browser',
-    target: TARGET,
-    metafile: true,
-    write: false,
-});
+const partById = [...ids.keys()].map(partOf);
+const coreIds = core.map(path => ids.get(path));
 
-// $N holds the exports of file N once it has run. A limit can terminate a load without running
-// "catch" or "finally", so a load that began in an earlier VM entry counts as not begun.
-const bundle = `"use strict";
-(() => {
-    var ${bodies.map((_, id) => `$${id}`)};
-    const $begun = { __proto__: null };
-    let $entry = () => 0, $packages, $packageEntry;
-    function setEntryCounter(counter) { $entry = counter; }
+/**
+ * Returns the code of a part, which declares `$files`. $N holds the exports of file N once it has run. Each part has its
+ * own variables, which are written once, so that the JIT treats them as constants.
+ */
+function codeOf(part) {
+    const own = [...ids.values()].filter(id => partById[id] === part);
+    const foreign = [...new Set(own.flatMap(id => [...uses[id]]))].filter(id => partById[id] !== part);
+    const declared = [...own, ...foreign].map(id => (part > 0 && coreIds.includes(id) ? `$${id} = $done[${id}]` : `$${id}`));
+    return `
+    var ${declared};
     function $load(id) {
-        const begun = $begun[id];
-        if (begun !== undefined && begun.entry === $entry()) return begun.exports;
-        const exports = { __proto__: null };
-        $begun[id] = { exports, entry: $entry() };
-        const run = $files[id]; // not a method call, which would pass the list as "this"
-        try { return run(exports); } finally { $begun[id] = undefined; }
-    }
-    function $package(index) {
-        if ($packageEntry !== undefined && $packageEntry !== $entry()) $packages = $packageEntry = undefined;
-        $packages ??= (function (module) {\n${npm.outputFiles[0].text}\nreturn module.exports; })({ __proto__: null });
-        const outer = $packageEntry;
-        $packageEntry = $entry();
-        const exports = $packages[index]();
-        $packageEntry = outer;
+        const exports = $run(id);
+        if (exports === $done[id]) switch (id) {
+            ${foreign.filter(id => !coreIds.includes(id)).map(id => `case ${id}: return $${id} = exports;`).join(' ')}
+        }
         return exports;
     }
-    const $files = [
-${bodies.map((body, id) => `function (exports) {\n${body}\nreturn $${id} = exports;\n},`).join('\n')}
-    ];
+    const $files = {
+        __proto__: null,
+${own.map(id => `${id}: function (exports) {\n${bodies[id]}\nreturn $${id} = exports;\n},`).join('\n')}
+    };`;
+}
+
+// A limit can terminate a load without running "catch" or "finally", so a load that began in an earlier VM entry counts
+// as not begun.
+const main = `(() => {
+    const $begun = { __proto__: null }, $done = { __proto__: null }, $parts = { __proto__: null }, $host = dgateHost;
+    const $partById = [${partById}];
+    let $entry = () => 0;
+    function setEntryCounter(counter) { $entry = counter; }
+    function $run(id) {
+        if ($done[id] !== undefined) return $done[id];
+        const begun = $begun[id];
+        if (begun !== undefined && begun.entry === $entry()) return begun.exports;
+        const part = $partById[id];
+        const files = part === 0 ? $files : $parts[part] ??= $host.find("runtimePart")(part)($run, $done);
+        const exports = { __proto__: null };
+        $begun[id] = { exports, entry: $entry() };
+        const run = files[id]; // not a method call, which would pass the list as "this"
+        try { return $done[id] = run(exports); } finally { $begun[id] = undefined; }
+    }
+    ${codeOf(0)}
     $load(0);
 })();`;
 
-// The server passes the bundle to the engine as ASCII. esbuild does not escape regular expressions.
-const { code } = esbuild.transformSync(bundle, { minify: true, target: TARGET, charset: 'ascii', legalComments: 'none' });
-writeFileSync(process.argv[2], code.replace(/[\u0080-\uffff]/g, c => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`));
-writeFileSync(process.argv[3], JSON.stringify(npm.metafile));
+// The server passes each script to the engine as ASCII. esbuild does not escape regular expressions.
+const minified = code => esbuild.transformSync(`"use strict";${code}`, { minify: true, target: TARGET, charset: 'ascii', legalComments: 'none' })
+    .code.replace(/[\u0080-\uffff]/g, c => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
+// The value of a part's script is a function that returns its files. The assignment keeps esbuild from dropping it.
+const partScript = part => minified(`({ __proto__: null }).value = function ($run, $done) { ${codeOf(part)} return $files; };`);
+
+const scripts = [minified(main), ...Array.from({ length: PARTS.length + packages.length }, (_, i) => partScript(i + 1))];
+if (scripts.length > SCRIPTS_MAX)
+    throw new Error(`the runtime library has ${scripts.length} scripts, and the server takes ${SCRIPTS_MAX}`);
+writeFileSync(process.argv[2], scripts.map(script => `${script}\0`).join(''));
+writeFileSync(process.argv[3], JSON.stringify({ inputs }));

@@ -46,8 +46,9 @@ void js_shards_init(struct js_shards *s, struct script_vm *vm)
 void js_shards_finish(struct js_shards *s)
 {
     for (size_t i = 0; i < s->count; i++) {
-        if (s->v[i].library != NULL)
-            JSScriptRelease(s->v[i].library);
+        for (size_t part = 0; part < JS_SHARDS_LIBRARY_PARTS; part++)
+            if (s->v[i].library[part] != NULL)
+                JSScriptRelease(s->v[i].library[part]);
         heap_handle_finish(&s->v[i].heap);
     }
 }

@@ -12,15 +12,16 @@
 struct heap_owner;
 struct script_vm;
 
-enum { JS_SHARDS_MAX = 16 };
+enum { JS_SHARDS_MAX = 16, JS_SHARDS_LIBRARY_PARTS = 16 };
 
 struct js_shard {
     struct script_vm *vm;
     JSContextGroupRef group;
     struct heap_handle heap;
-    struct OpaqueJSScript *library; /* the runtime library; NULL until the first realm */
-    uint32_t slice_us;              /* current watchdog interval */
-    uint32_t realms;                /* the realms count themselves */
+    /* The scripts of the runtime library; NULL until a realm needs one. */
+    struct OpaqueJSScript *library[JS_SHARDS_LIBRARY_PARTS];
+    uint32_t slice_us; /* current watchdog interval */
+    uint32_t realms;   /* the realms count themselves */
 };
 
 /* It must stay at its address until it is finished. */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/container.h"
 #include "base/mem.h"
 #include "script/jsc/jsc_private.h"
 #include "script/jsc/jsvalue.h"
@@ -12,7 +13,8 @@
 #include "script/script_vm.h"
 #include "script/vm_entry.h"
 
-extern const char js_runtime[]; /* NUL-terminated: embedded by cmake/javascript.cmake */
+/* The scripts of tools/lazy-bundle.mjs, then an empty one. cmake/javascript.cmake embeds them. */
+extern const char js_runtime[];
 
 static JSStringRef constant(const char *text)
 {
@@ -46,17 +48,31 @@ bool realm_install(struct realm *r, JSObjectRef functions)
     return true;
 }
 
-/* Returns the runtime library. JSEvaluateScript() would copy its source for each context. */
-static JSScriptRef library_of(struct js_shard *shard)
+/* Returns a script of the runtime library, or NULL if there is none or it cannot be parsed now.
+ * JSEvaluateScript() would copy its source for each context. */
+static JSScriptRef library_of(struct js_shard *shard, size_t part)
 {
-    if (shard->library != NULL)
-        return shard->library;
+    assert(part < ARRAY_LEN(shard->library));
+    if (shard->library[part] != NULL)
+        return shard->library[part];
+    const char *text = js_runtime;
+    for (size_t i = 0; i < part && text[0] != '\0'; i++)
+        text += strlen(text) + 1;
+    if (text[0] == '\0')
+        return NULL;
     JSStringRef url = constant("dgate:runtime");
-    shard->library = JSScriptCreateReferencingImmortalASCIIText(shard->group, url, 1, js_runtime,
-                                                                strlen(js_runtime), NULL, NULL);
+    shard->library[part] = JSScriptCreateReferencingImmortalASCIIText(shard->group, url, 1, text,
+                                                                      strlen(text), NULL, NULL);
     JSStringRelease(url);
-    assert(shard->library != NULL);
-    return shard->library;
+    return shard->library[part];
+}
+
+JSValueRef realm_evaluate_library(const struct realm *r, size_t part, JSValueRef *exception)
+{
+    JSScriptRef script = library_of(r->shard, part);
+    if (script == NULL) /* the parser needs room on the stack */
+        return jsvalue_throw(r->ctx, exception, "cannot load a part of the runtime library here");
+    return JSScriptEvaluate(r->ctx, script, NULL, exception);
 }
 
 static bool load_runtime(struct realm *r)
@@ -66,7 +82,7 @@ static bool load_runtime(struct realm *r)
     set_property(r->ctx, JSContextGetGlobalObject(r->ctx), "dgateHost",
                  r->vm->bindings->create_host_object(r->ctx));
     JSValueRef exception = NULL;
-    (void)JSScriptEvaluate(r->ctx, library_of(r->shard), NULL, &exception);
+    (void)realm_evaluate_library(r, 0, &exception);
     js_engine_drain_microtasks(r->shard);
     if (exception != NULL) {
         size_t len = 0;

@@ -79,6 +79,9 @@ void realm_retire(struct realm *r);
  * them. */
 void realm_abandon(struct realm *r);
 
+/* Evaluates a script of the runtime library, below JS_SHARDS_LIBRARY_PARTS. Call it in a VM entry. */
+JSValueRef realm_evaluate_library(const struct realm *r, size_t part, JSValueRef *exception);
+
 /* Makes eval() and the engine's function constructors throw, as they do in a new realm. */
 void realm_disable_eval(const struct realm *r);
 

@@ -2,6 +2,8 @@
  * own, so that a context that needs none does not parse them. */
 #include "script/host/host_groups.h"
 #include "script/jsc/jsvalue.h"
+#include "script/realm.h"
+#include "script/vm_entry.h"
 
 /* NUL-terminated: embedded by cmake/javascript.cmake */
 extern const char js_packages[];
@@ -40,6 +42,18 @@ static JSValueRef node_library(JSContextRef ctx, JSObjectRef function, JSObjectR
     return evaluate(ctx, js_node, &source, exception);
 }
 
+/* runtimePart(number): the function of that part of the runtime library (tools/lazy-bundle.mjs) */
+static JSValueRef runtime_part(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
+                               size_t argc, const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    const double part = host_number(ctx, argc, argv, 0);
+    if (!(part >= 1 && part < JS_SHARDS_LIBRARY_PARTS))
+        return jsvalue_throw(ctx, exception, "the runtime library has no such part");
+    return realm_evaluate_library(vm_entry_vm()->entry->realm, (size_t)part, exception);
+}
+
 /* architecture(): as process.arch names it */
 static JSValueRef architecture(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
                                size_t argc, const JSValueRef argv[], JSValueRef *exception)
@@ -58,5 +72,6 @@ static JSValueRef architecture(JSContextRef ctx, JSObjectRef function, JSObjectR
 
 const struct host_function host_packages_functions[] = {{"packages", packages},
                                                         {"nodeLibrary", node_library},
+                                                        {"runtimePart", runtime_part},
                                                         {"architecture", architecture},
                                                         {NULL, NULL}};
