@@ -124,7 +124,7 @@ Buffer.byteLength = (text, encoding): unknown =>
 Buffer.prototype.write = function (this: unknown, text, offset, third, fourth): unknown {
     const bytes = this as Uint8Array;
     const fits = typeof text === "string" && isIndex(offset) && offset + text.length <= bytes.length;
-    if (!fits || fourth !== undefined || !isUtf8(third) || NOT_ASCII.test(text)) return write.call(this, text, offset, third, fourth);
+    if (!fits || fourth !== undefined || !isUtf8(third) || NOT_ASCII.test(text)) return write.call(this, text, offset, third ?? fourth, fourth);
     for (let i = 0; i < text.length; i++) bytes[offset + i] = text.charCodeAt(i);
     return text.length;
 };
