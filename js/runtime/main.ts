@@ -37,7 +37,8 @@ import { disconnect, end, isAbortError } from "./request_end";
 import { Request } from "./web/request";
 import { Response } from "./web/response";
 import { defineLazily } from "./web/load";
-import { sweepTimers, timers } from "./timers";
+import { sweepTimers } from "./timer";
+import { timers } from "./timers";
 import { sweepBlobs } from "./web/blob_urls";
 import { beginTrial } from "./trial";
 import { toolHook } from "./tool_hook";
@@ -148,7 +149,7 @@ host.install([
         const isAlive = (handle: number) => host.alive(handle);
         sweepContexts(isAlive);
         sweepRequests(isAlive);
-        sweepTimers(isAlive);
+        if (ifLoaded("./timer")) sweepTimers(isAlive);
         if (ifLoaded("./web/blob_urls")) sweepBlobs(isAlive);
     },
 

@@ -1,16 +1,13 @@
 // Timeout: the result of setTimeout() and its kin, as in Node.js. It converts to the timer's number.
 
+import type { Timer } from "./timer";
+
 export class Timeout {
-    readonly #start: () => number;
-    readonly #stop: (ticket: number) => void;
-    #ticket: number;
-    #isClosed = false;
+    readonly #timer: Timer;
     #hasRef = true;
 
-    constructor(start: () => number, stop: (ticket: number) => void) {
-        this.#start = start;
-        this.#stop = stop;
-        this.#ticket = start();
+    constructor(timer: Timer) {
+        this.#timer = timer;
     }
 
     // A timer never keeps a request or a worker alive, so these only record the wish.
@@ -30,23 +27,22 @@ export class Timeout {
 
     // Restarts the timer, also after it has fired.
     refresh(): this {
-        if (this.#isClosed) return this;
-        this.#stop(this.#ticket);
-        this.#ticket = this.#start();
+        if (this.#timer.isClosed) return this;
+        this.#timer.stop();
+        this.#timer.start();
         return this;
     }
 
     close(): this {
-        this.#isClosed = true;
-        this.#stop(this.#ticket);
+        this.#timer.close();
         return this;
     }
 
     toJSON(): number {
-        return this.#ticket;
+        return this.#timer.toNumber();
     }
 
     [Symbol.toPrimitive](): number {
-        return this.#ticket;
+        return this.#timer.toNumber();
     }
 }

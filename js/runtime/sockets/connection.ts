@@ -49,7 +49,8 @@ export interface TlsSettings {
 
 export const codedError = (code: string, message: string, type: ErrorConstructor = Error): Error => Object.assign(new type(message), { code });
 
-let joined: Uint8Array | undefined; // reused by flush()
+// The bytes of stage(), which belong to one connection at a time.
+const staged: { bytes?: Uint8Array; size: number; owner: Connection | undefined } = { size: 0, owner: undefined };
 
 export class Connection {
     readonly context: RequestState;
@@ -60,8 +61,6 @@ export class Connection {
     #isClosed = false;
     #isReading = false;
     #isFull = false;
-    readonly #staged: Uint8Array[] = [];
-    #stagedSize = 0;
     #onDrained: (() => void) | undefined;
 
     constructor(
@@ -87,23 +86,20 @@ export class Connection {
         this.#send(data);
     }
 
-    // Like writeNow(), but keeps the chunk until flush(). One call of the host costs more than joining a few chunks.
+    // Like writeNow(), but may keep the chunk until flush(). One call of the host costs more than joining a few chunks.
     stage(chunk: Uint8Array): void {
-        if (this.#stagedSize + chunk.length > WRITE_MAX) this.flush();
-        this.#staged.push(chunk);
-        this.#stagedSize += chunk.length;
+        if (staged.owner !== this || staged.size + chunk.length > WRITE_MAX) staged.owner?.flush();
+        (staged.bytes ??= new Uint8Array(WRITE_MAX)).set(chunk, staged.size);
+        staged.owner = this;
+        staged.size += chunk.length;
     }
 
     flush(): void {
-        if (this.#staged.length === 0) return;
-        const all = (joined ??= new Uint8Array(WRITE_MAX));
-        let size = 0;
-        for (const chunk of this.#staged) {
-            all.set(chunk, size);
-            size += chunk.length;
-        }
-        this.#staged.length = this.#stagedSize = 0;
-        this.#send(all.subarray(0, size));
+        const { bytes, size, owner } = staged;
+        if (owner !== this || bytes === undefined) return;
+        staged.owner = undefined;
+        staged.size = 0;
+        this.#send(bytes.subarray(0, size));
     }
 
     #send(data: string | Uint8Array): void {

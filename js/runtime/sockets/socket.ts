@@ -5,7 +5,8 @@ import { callIn, type Background } from "../background";
 import { currentContext } from "../current";
 import { host } from "../host";
 import { streamModule } from "../node/stream";
-import { startTimer, stopTimer } from "../timers";
+import type { Timer } from "../timer";
+import { startTimer } from "../timers";
 import { bufferOver } from "../web/buffer";
 import { isIP, portOf } from "./addresses";
 import { codedError, Connection, WRITE_MAX, type Facts, type Listener } from "./connection";
@@ -86,7 +87,7 @@ export class Socket extends Duplex {
     #keepsAlive: boolean;
     #whenOpen: (() => void) | undefined; // a write or the end
     #done: Done | undefined; // of the write or the end that has not completed
-    #timer = 0;
+    #timer: Timer | undefined;
     #usedAt = 0;
     #partner: Socket | undefined; // the TLS socket that has taken it over, or the reverse
 
@@ -266,31 +267,31 @@ export class Socket extends Duplex {
         };
         this.connecting = this.#isOpen = false;
         this.#done = this.#whenOpen = undefined;
-        stopTimer(this.#timer);
+        this.#timer?.stop();
         this[CONNECTION]?.close();
         callIn(this[CONNECTION]?.context ?? currentContext(), closed);
     }
 
     #touch(): void {
         if (this.timeout) this.#usedAt = host.now();
-        if (this.timeout && this.#timer === 0) this.#watch(this.timeout);
+        if (this.timeout && this.#timer === undefined) this.#watch(this.timeout);
     }
 
     #watch(ms: number): void {
         const context = this[CONNECTION]?.context;
         const check = (): void => {
             const left = this.#usedAt + (this.timeout ?? 0) - host.now();
-            this.#timer = 0;
+            this.#timer = undefined;
             if (left >= 1) this.#watch(left);
             else this.emit("timeout");
         };
-        if (context !== undefined && !this.destroyed && host.alive(context.handle)) this.#timer = callIn(context, () => startTimer("setTimeout", check, ms));
+        if (context !== undefined && !this.destroyed && host.alive(context.handle)) this.#timer = callIn(context, () => startTimer(check, ms));
     }
 
     setTimeout(ms: number, listener?: Done): this {
         if (!(typeof ms === "number" && ms >= 0)) throw codedError("ERR_OUT_OF_RANGE", "setTimeout() takes a number of milliseconds", RangeError);
-        stopTimer(this.#timer);
-        this.#timer = 0;
+        this.#timer?.stop();
+        this.#timer = undefined;
         this.timeout = ms;
         this.#touch();
         if (listener !== undefined && ms === 0) this.removeListener("timeout", listener);

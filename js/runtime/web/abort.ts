@@ -40,7 +40,7 @@ export class AbortSignal extends EventTarget {
         if (args.length === 0 || !(ms >= 0 && ms <= LONGEST_MS))
             throw new TypeError("AbortSignal.timeout() takes a number of milliseconds");
         const signal = new AbortSignal(permit);
-        startTimer("setTimeout", () => signal.#abort(domException("TimeoutError", "the operation timed out")), ms);
+        startTimer(() => signal.#abort(domException("TimeoutError", "the operation timed out")), ms);
         return signal;
     }
 

@@ -63,6 +63,14 @@ const CASES = {
         emitter.on("one", listener).on("two", listener).once("two", listener);
         const results = ["none", "one", "two"].flatMap((name) => [[], [undefined], [1, 2], [1, 2, 3]].map((args) => emitter.emit(name, ...args)));
         return [results, seen, codeOf(() => emitter.emit("error", new RangeError("a")))];`,
+    'the number of a timer clears it, also after refresh()': `
+        const fired = [], [a, b, c] = ["a", "b", "c"].map((name) => setTimeout(() => fired.push(name), 1)), numbers = [+a, +b];
+        b.refresh();
+        const isStable = +b === numbers[1];
+        for (const number of numbers) clearTimeout(number);
+        a.refresh();
+        await later(5);
+        return [fired, isStable, new Set([...numbers, +c]).size];`,
     'snapshots and AsyncResource': `
         const s = new AsyncLocalStorage();
         const [snapshot, bound, resource] = s.run(1, () => [AsyncLocalStorage.snapshot(), AsyncResource.bind((n) => s.getStore() + n), new AsyncResource("r")]);
