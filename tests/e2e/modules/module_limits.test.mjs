@@ -157,6 +157,13 @@ test('endless recursion ends with a RangeError: 500', async () => {
     await until('it is logged', () => new RegExp(`bad${count}:1:\\d+: RangeError`).test(gateway.log));
 });
 
+test('a part of the runtime library still loads after it has failed on a full stack', async () => {
+    const path = await route(gateway, handler(`const dive = (): string => { try { return dive(); } catch { return new FormData().constructor.name; } };
+        ctx.response().send(dive());`));
+    const { status, text } = await gateway.proxy(path);
+    assert.deepEqual([status, text], [200, 'FormData']);
+});
+
 for (const [body, status, limit] of [['return new Promise(() => {});', 504, 'wall'], ['for (;;);', 503, 'cpu']]) {
     test(`errorHandler passes a limit: ${status}, limit ${limit}`, async () => {
         const path = await route(gateway, `${handler('throw new Error("first");')} export const errorHandler = (ctx: any): any => { ${body} };`);
