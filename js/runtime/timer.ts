@@ -22,6 +22,7 @@ export class Timer implements Waiting {
     declare readonly delay: number;
     declare readonly repeat: boolean;
     declare readonly args: unknown[];
+    declare receiver: object | undefined; // `this` of the callback
     declare abort: ((reason: Error) => void) | undefined;
     declare saved: AsyncContext | undefined; // undefined: it is not running
     declare handle: number;
@@ -36,6 +37,7 @@ export class Timer implements Waiting {
         this.delay = Math.min(Math.max(Number(ms) || 0, repeat ? 1 : 0), LONGEST_MS);
         this.repeat = repeat;
         this.args = args;
+        this.receiver = undefined;
         this.abort = undefined;
         this.saved = undefined;
         this.handle = 0;
@@ -109,7 +111,7 @@ export class Timer implements Waiting {
         else if (!request.isEnded && host.alive(request.handle))
             switchContext(request.isTopLevel ? saved : { ...(saved !== request && saved), request, keepsFetches: true });
         try {
-            callback(...this.args);
+            Reflect.apply(callback, this.receiver, this.args);
         } catch (error) {
             logLine(Level.Error, moduleOf(error), `in a ${this.name}() callback: ${describeAll(error)}`, error);
             toolHook.lost?.(error);

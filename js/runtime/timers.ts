@@ -8,7 +8,7 @@ function timeout(name: string, callback: unknown, ms: unknown, repeat: boolean, 
     if (typeof callback !== "function") throw new TypeError(`${name}() takes a function`);
     const timer = new Timer(name, callback as Callback, ms, repeat, args);
     timer.start();
-    return new Timeout(timer);
+    return (timer.receiver = new Timeout(timer));
 }
 
 function clear(timer: unknown): void {

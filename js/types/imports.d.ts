@@ -11,7 +11,7 @@ interface DGateBufferModule {
     isUtf8(data: DGateBufferSource): boolean;
     isAscii(data: DGateBufferSource): boolean;
     kMaxLength: number;
-    constants: { MAX_LENGTH: number };
+    constants: { MAX_LENGTH: number; MAX_STRING_LENGTH: number };
 }
 type DGateBuffer = Buffer;
 type DGateBlob = Blob;

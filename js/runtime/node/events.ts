@@ -100,9 +100,12 @@ const errorMonitor = Symbol("events.errorMonitor");
 const { emit, listenerCount } = Base.prototype;
 
 function emitAny(this: Methods, name: unknown, ...args: unknown[]): boolean {
-    if (name === "error") emit.call(this, errorMonitor, ...args);
-    else if (capturing.has(this)) return emitCapturing(this, name, args);
-    return emit.call(this, name, ...args);
+    if (name !== "error") return capturing.has(this) ? emitCapturing(this, name, args) : emit.call(this, name, ...args);
+    const [context] = args;
+    emit.call(this, errorMonitor, ...args);
+    if (this._events?.error !== undefined || context instanceof Error) return emit.call(this, name, ...args);
+    const text = (context as { message?: unknown } | undefined)?.message ?? (typeof context === "object" ? "see its context" : context);
+    throw Object.assign(new Error(`Unhandled error. (${String(text)})`), { code: "ERR_UNHANDLED_ERROR", context });
 }
 
 // Most events have at most one listener and two arguments. They need no array.

@@ -68,6 +68,9 @@ Object.assign(stream.Readable, {
 });
 Object.assign(stream.Writable, { fromWeb: writableFromWeb, toWeb: writableToWeb });
 
+// With the package's destroy(), a Duplex never calls the callbacks of corked writes.
+Object.assign((stream.Duplex as { prototype: object }).prototype, { destroy: (stream.Writable.prototype as { destroy: unknown }).destroy });
+
 for (const name of ["fromWeb", "toWeb"])
     (stream.Duplex as Record<string, unknown>)[name] = (): never => {
         throw Object.assign(new Error(`node:stream.Duplex.${name} is not supported in DGate modules`), { code: "ERR_NOT_SUPPORTED" });

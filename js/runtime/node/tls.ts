@@ -44,7 +44,9 @@ class Base extends Socket {
         } catch (error) {
             this.destroy(error);
         }
-        if (wasConnecting && !this.destroyed) this.emit("connect");
+        if (!wasConnecting || this.destroyed) return;
+        this.emit("connect");
+        this.emit("ready");
     }
 
     override [CONNECTED](): void {

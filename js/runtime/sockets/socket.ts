@@ -33,7 +33,10 @@ interface DuplexStream {
     end(chunk?: unknown, encoding?: unknown, done?: unknown): this;
     destroy(error?: unknown): this;
 }
-const { Duplex } = streamModule as unknown as { Duplex: new (options: object) => DuplexStream };
+const { Duplex, addAbortSignal } = streamModule as unknown as {
+    Duplex: new (options: object) => DuplexStream;
+    addAbortSignal(signal: unknown, stream: DuplexStream): void;
+};
 
 export interface SocketOptions {
     port?: unknown;
@@ -42,6 +45,7 @@ export interface SocketOptions {
     timeout?: number;
     keepAlive?: boolean;
     allowHalfOpen?: boolean;
+    signal?: { aborted: boolean };
     onread?: { buffer: Uint8Array | (() => Uint8Array); callback(size: number, buffer: Uint8Array): unknown };
 }
 
@@ -92,12 +96,16 @@ export class Socket extends Duplex {
     #partner: Socket | undefined; // the TLS socket that has taken it over, or the reverse
 
     constructor(background: Background, options: SocketOptions = {}) {
-        super({ highWaterMark: WRITE_MAX, ...options, allowHalfOpen: options.allowHalfOpen === true, emitClose: false, autoDestroy: true, decodeStrings: true, objectMode: false });
+        super({ highWaterMark: WRITE_MAX, ...options, signal: undefined, allowHalfOpen: options.allowHalfOpen === true, emitClose: false, autoDestroy: true, decodeStrings: true, objectMode: false });
         checkOptions(options);
         this[CONNECTION] = undefined;
         this.#background = background;
         this.#onread = options.onread;
         this.#keepsAlive = options.keepAlive === true;
+        // An aborted signal destroys the socket at once, which must not happen before connect().
+        const { signal } = options;
+        if (signal?.aborted === true) void Promise.resolve().then(() => addAbortSignal(signal, this));
+        else if (signal) addAbortSignal(signal, this);
     }
 
     connect(...args: unknown[]): this {

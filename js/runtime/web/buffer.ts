@@ -5,6 +5,7 @@ import { atob, btoa } from "../base64";
 import { Encoding, host } from "../host";
 import { Blob, File } from "./blob";
 import { Bytes, installMemory, isIndex } from "./buffer_memory";
+import { installMethods, plain } from "./buffer_methods";
 
 type Call = (this: unknown, ...args: unknown[]) => unknown;
 interface BufferClass {
@@ -48,19 +49,9 @@ function bytesOf(text: string, encoding: unknown): ArrayBuffer | undefined {
     return host.decodeBytes(text, form === Encoding.Hex ? form : Encoding.Base64Url);
 }
 
-// The package does not know base64url, but decodes it as base64.
-const plain = (encoding: unknown): unknown =>
-    typeof encoding === "string" && encoding.toLowerCase() === "base64url" ? "base64" : encoding;
+installMethods(Buffer);
 
 const methods = Buffer.prototype as Record<string, Call>;
-
-// These take the encoding at varying positions after their first argument.
-for (const name of ["write", "fill", "indexOf", "lastIndexOf", "includes"]) {
-    const method = methods[name] as Call;
-    methods[name] = function (this: unknown, value, a, b, c): unknown {
-        return method.call(this, value, plain(a), plain(b), plain(c));
-    };
-}
 
 // The package takes only a Buffer as their first argument, and Node.js any Uint8Array.
 for (const name of ["equals", "copy", "indexOf", "lastIndexOf"]) {
@@ -117,14 +108,16 @@ Buffer.prototype.toString = function (this: unknown, encoding, start, stop): unk
     return form === "utf8" ? host.decode(part, false) : host.encodeBytes(part, form);
 };
 
-Buffer.byteLength = (text, encoding): unknown =>
-    typeof text === "string" && isUtf8(encoding) && !NOT_ASCII.test(text) ? text.length : byteLength(text, plain(encoding));
+Buffer.byteLength = (text, encoding): unknown => {
+    if (typeof text !== "string" || !isUtf8(encoding)) return byteLength(text, plain(encoding));
+    return NOT_ASCII.test(text) ? host.encode(text).byteLength : text.length;
+};
 
 // write(text, offset, encoding), or write(text, offset, length, encoding).
 Buffer.prototype.write = function (this: unknown, text, offset, third, fourth): unknown {
     const bytes = this as Uint8Array;
     const fits = typeof text === "string" && isIndex(offset) && offset + text.length <= bytes.length;
-    if (!fits || fourth !== undefined || !isUtf8(third) || NOT_ASCII.test(text)) return write.call(this, text, offset, third ?? fourth, fourth);
+    if (!fits || fourth !== undefined || !isUtf8(third) || NOT_ASCII.test(text)) return write.call(this, text, offset, third, fourth);
     for (let i = 0; i < text.length; i++) bytes[offset + i] = text.charCodeAt(i);
     return text.length;
 };
@@ -144,7 +137,7 @@ export const bufferModule = {
     SlowBuffer,
     INSPECT_MAX_BYTES,
     kMaxLength,
-    constants: { MAX_LENGTH: kMaxLength },
+    constants: { MAX_LENGTH: kMaxLength, MAX_STRING_LENGTH: 2 ** 31 - 1 },
     atob,
     btoa,
     Blob,

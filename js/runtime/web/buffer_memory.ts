@@ -26,8 +26,8 @@ export const isIndex = (value: unknown): value is number => typeof value === "nu
 // A negative index counts from the end.
 function position(index: unknown, size: number): number {
     if (isIndex(index)) return index < size ? index : size;
-    const whole = Math.trunc(Number(index)) || 0;
-    return whole < 0 ? Math.max(size + whole, 0) : Math.min(whole, size);
+    const at = Math.trunc(Number(index)) || 0;
+    return at < 0 ? Math.max(size + at, 0) : Math.min(at, size);
 }
 
 function subarray(this: Uint8Array, start?: unknown, end?: unknown): Uint8Array {
@@ -37,12 +37,15 @@ function subarray(this: Uint8Array, start?: unknown, end?: unknown): Uint8Array 
     return new Bytes(this.buffer, this.byteOffset + begin, stop > begin ? stop - begin : 0);
 }
 
+const whole = (value: unknown): number => (Number.isFinite(Number(value)) ? Math.floor(Number(value)) : 0);
+
 function fastCopy(general: Call): Call {
     return function copy(this: unknown, target, at = 0, begin = 0, given): unknown {
         const source = this as Uint8Array;
         const size = source.length;
         const end = given === undefined ? size : given;
-        if (!(target instanceof Uint8Array && isIndex(at) && isIndex(begin) && isIndex(end) && begin <= size)) return general.call(source, target, at, begin, end);
+        if (!(target instanceof Uint8Array && isIndex(at) && isIndex(begin) && isIndex(end) && begin <= size))
+            return Math.max(general.call(source, target, whole(at), whole(begin), end === Infinity ? size : whole(end)) as number, 0);
         const count = Math.min(end - begin, size - begin, target.length - at);
         if (count <= 0) return 0;
         set.call(target, count === size ? source : new Uint8Array(source.buffer, source.byteOffset + begin, count), at);

@@ -57,7 +57,8 @@ export function byteStream(next: () => Piece | Promise<Piece>, cancel?: () => vo
             controller.byobRequest?.respond(0); // of a reader that waits for what does not come
         };
         const piece = next();
-        return piece instanceof Promise ? piece.then(give) : give(piece);
+        // Not instanceof: a polyfill may have replaced Promise.
+        return piece !== undefined && "then" in piece ? piece.then(give) : give(piece);
     };
     return new (streams().ReadableStream)({ type: "bytes", pull, ...(cancel !== undefined && { cancel }) });
 }

@@ -57,6 +57,31 @@ const CASES = {
         const made = [Buffer.alloc(2), Buffer.allocUnsafe(2), Buffer.from("a"), Buffer.from([1]), Buffer.concat([whole]), whole.subarray(1), whole.map((n) => n)];
         return [views, copies, writes, whole.toString(), made.map((x) => Object.getPrototypeOf(x) === Buffer.prototype && x.constructor === Buffer && Buffer.isBuffer(x)),
             Buffer.alloc(9, "base64url").toString(), [-1, "1", 2 ** 53].map((size) => codeOf(() => Buffer.allocUnsafe(size)) !== "no error")];`,
+    'a Buffer takes only whole characters and valid hex': `
+        const written = [["é€z", 0, 3], ["a😀", 1, 4], ["é", 4], ["abc", "utf16le"], ["616", "hex"], ["61", 0, 0, "hex"], ["a", 0, -1], ["a", 1.5], [5]]
+            .map((args) => { const x = Buffer.alloc(5); try { return [x.write(...args), x.toString("hex")]; } catch (error) { return error.code; } });
+        return [written, ["6g61", "61 62", "-1", "616", "61Ff"].map((text) => [...Buffer.from(text, "hex")])];`,
+    'searches, odd ranges and rarer methods of a Buffer': `
+        const x = Buffer.from("abcab"), y = Buffer.alloc(8);
+        return [x.lastIndexOf("ab", "utf8"), x.indexOf("YWI", 1, "base64url"), x.includes("6361", "hex"), x.includes(""), x.indexOf("ab", 1.5), x.copy(y, 0, 1, NaN), x.indexOf("", 9), x.lastIndexOf(""),
+            codeOf(() => y.fill(1, 0, -1)), x.copy(y, 1.5, "1", 3.5), y.utf8Write("é", 4), y.latin1Slice(1, 6), y.hexSlice(), String(y.readBigUint64BE()),
+            [...Buffer.copyBytesFrom(new Uint16Array([1, 2, 3]), 1, 1)], x.constructor.name];`,
+    'a timer is the receiver of its callback': `
+        return new Promise((done) => { const timer = setInterval(function () { clearInterval(timer); done(this === timer); }, 1); });`,
+    'an unhandled error event keeps its value': `
+        try { new EventEmitter().emit("error", "lost"); } catch (error) { return [error.code, error.context, error.message.includes("lost")]; }`,
+    'destroy() fails the corked writes of a Duplex': `
+        const duplex = new Transform();
+        duplex.cork();
+        return new Promise((done) => { duplex.write("a", (error) => done(error.code)); duplex.destroy(); });`,
+    'streams work after a polyfill has replaced Promise': `
+        const native = Promise;
+        globalThis.Promise = class extends native {};
+        try {
+            return await new Response(new Response("a").body.pipeThrough(new CompressionStream("gzip")).pipeThrough(new DecompressionStream("gzip"))).text();
+        } finally {
+            globalThis.Promise = native;
+        }`,
     'emit() passes exactly its arguments': `
         const emitter = new EventEmitter(), seen = [];
         function listener(...args) { seen.push([this === emitter, args.length, args]); }

@@ -67,6 +67,12 @@ const CASES = {
         return [(await once(socket, "error"))[0].message, socket.destroyed];
     }`,
     open: 'async (options) => void net.connect(options).destroy()',
+    aborted: 'async ({ port }) => (await once(net.connect({ port, host: "127.0.0.1", signal: AbortSignal.abort() }), "error"))[0].code',
+    ready: `async (options) => {
+        const socket = tls.connect({ host: "127.0.0.1", ...options });
+        await once(socket, "ready");
+        return textOf(socket.end("ready"));
+    }`,
     addresses: '(list) => list.map(net.isIP)',
     secure: `async ({ pin, ...options }) => {
         if (pin !== undefined) options.checkServerIdentity = (host, cert) => (cert.subject.CN === pin ? undefined : new Error("not pinned"));
@@ -152,6 +158,8 @@ after(async () => {
 test('net.Socket has the events and states of Node.js', async () => {
     assert.deepEqual(await call('events', plain), ['opening', 'connect', 'ready', 'é', 'open', '127.0.0.1', true, 2, 2, 'finish', 'end', 'close']);
     assert.equal(await call('timeout', plain), 'still open');
+    assert.equal(await call('aborted', plain), 'ABORT_ERR');
+    assert.equal(await call('ready', { port: secure.port, ca: ca.cert }), 'ready');
     assert.deepEqual(await call('addresses', ['1.2.3.4', '::1', '::ffff:1.2.3.4', 'fe80::1%eth0', '1.2.3', '01.2.3.4', '1::2::3', 'db']), [4, 6, 6, 6, 0, 0, 0, 0]);
 });
 
