@@ -72,9 +72,7 @@ static struct str next_chunk(struct str all, bool is_file)
 {
     if (is_file || all.len <= PIPE_BUF)
         return all;
-    size_t end = PIPE_BUF;
-    while (end > 0 && all.p[end - 1] != '\n')
-        end--;
+    const size_t end = str_after_last(str_slice(all, 0, PIPE_BUF), '\n');
     return str_slice(all, 0, end > 0 ? end : str_index(all, '\n', 0) + 1);
 }
 

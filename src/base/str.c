@@ -54,6 +54,12 @@ size_t str_index(struct str s, char c, size_t from)
     return hit == NULL ? s.len : (size_t)(hit - s.p);
 }
 
+size_t str_after_last(struct str s, char c)
+{
+    const char *hit = s.len > 0 ? memrchr(s.p, c, s.len) : NULL;
+    return hit == NULL ? 0 : (size_t)(hit - s.p) + 1;
+}
+
 static bool is_ows(char c)
 {
     return c == ' ' || c == '\t';

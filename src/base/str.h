@@ -61,6 +61,9 @@ bool str_contains(struct str s, struct str needle);
 /* Returns the index of the first c at or after from, or s.len. */
 size_t str_index(struct str s, char c, size_t from);
 
+/* Returns the index after the last c, or 0. */
+size_t str_after_last(struct str s, char c);
+
 /* Returns the bytes [from, to) of s. Both bounds must lie within s. */
 static inline struct str str_slice(struct str s, size_t from, size_t to)
 {

@@ -82,19 +82,10 @@ static bool parse_ports(struct str ports, struct rule *r)
            r->first_port > 0 && r->first_port <= r->last_port;
 }
 
-/* Returns the index after the last c, or 0. */
-static size_t after_last(struct str text, char c)
-{
-    size_t at = text.len;
-    while (at > 0 && text.p[at - 1] != c)
-        at--;
-    return at;
-}
-
 /* Returns what is wrong, or NULL. */
 static const char *parse(struct str text, struct rule *r)
 {
-    const size_t port_at = after_last(text, ':');
+    const size_t port_at = str_after_last(text, ':');
     if (port_at == 0)
         return "must be HOST:PORT, such as db.internal:5432 or 10.0.0.0/8:*";
     if (!parse_ports(str_skip(text, port_at), r))
@@ -115,12 +106,12 @@ enum err_code destination_check_rule(struct str rule, struct err *e)
 /* Returns the length of the namespace, whose name may contain colons; 0: there is none. */
 static size_t namespace_length(struct str rule)
 {
-    size_t at = after_last(rule, ':');
+    size_t at = str_after_last(rule, ':');
     if (at < 2)
         return 0;
     const struct str rest = str_slice(rule, 0, at - 1);
-    at = str_ends(rest, STR("]")) ? after_last(rest, '[') : rest.len + 1;
-    at = at > 0 ? after_last(str_slice(rest, 0, at - 1), ':') : 0;
+    at = str_ends(rest, STR("]")) ? str_after_last(rest, '[') : rest.len + 1;
+    at = at > 0 ? str_after_last(str_slice(rest, 0, at - 1), ':') : 0;
     return at > 0 ? at - 1 : 0;
 }
 

@@ -1,14 +1,5 @@
 #include "codec/socket_path.h"
 
-/* Returns the index after the last c, or 0. */
-static size_t after_last(struct str s, char c)
-{
-    size_t i = s.len;
-    while (i > 0 && s.p[i - 1] != c)
-        i--;
-    return i;
-}
-
 static enum err_code check(struct str path, bool allows_wildcard, struct err *e)
 {
     if (!str_starts(path, STR("/")) || path.len > SOCKET_PATH_MAX)
@@ -39,7 +30,7 @@ enum err_code socket_path_check(struct str path, struct err *e)
 
 enum err_code socket_path_check_rule(struct str rule, struct err *e)
 {
-    const size_t path_at = after_last(rule, ':');
+    const size_t path_at = str_after_last(rule, ':');
     if (path_at < 2)
         return err_set(e, ERR_INVALID, "must be NAMESPACE:PATH, such as shop:/run/shop/app.sock");
     return check(str_skip(rule, path_at), true, e);
@@ -47,7 +38,7 @@ enum err_code socket_path_check_rule(struct str rule, struct err *e)
 
 static bool rule_allows(struct str rule, struct str ns, struct str path)
 {
-    const size_t path_at = after_last(rule, ':');
+    const size_t path_at = str_after_last(rule, ':');
     if (path_at < 2)
         return false;
     const struct str owner = str_slice(rule, 0, path_at - 1);
@@ -57,7 +48,7 @@ static bool rule_allows(struct str rule, struct str ns, struct str path)
     if (!str_ends(allowed, STR("*")))
         return str_eq(allowed, path);
     return str_eq(str_slice(allowed, 0, allowed.len - 1),
-                  str_slice(path, 0, after_last(path, '/')));
+                  str_slice(path, 0, str_after_last(path, '/')));
 }
 
 bool socket_path_is_allowed(struct socket_path_rules rules, struct str ns, struct str path)

@@ -148,7 +148,7 @@ struct config_limits {
     int64_t module_source_max;
     int64_t module_compiled_max;
     int64_t module_wasm_max;       /* all WebAssembly files of a module */
-    int64_t module_wasm_memory_mb; /* per module and worker */
+    int64_t module_wasm_memory_mb; /* per module, route and worker */
     int64_t compile_timeout_ms;
     int64_t compiler_idle_ms;
     int64_t compiler_memory_mb;

@@ -8,9 +8,7 @@ bool writer_records_prefix(struct buf *out, struct str resource)
 struct str writer_records_split(struct str key, struct str *slot)
 {
     const struct str rest = str_skip(key, WRITER_RECORDS_PREFIX.len);
-    size_t start = rest.len;
-    while (start > 0 && rest.p[start - 1] != '\0')
-        start--;
+    const size_t start = str_after_last(rest, '\0');
     *slot = str_skip(rest, start);
     return str_slice(rest, 0, start > 0 ? start - 1 : 0);
 }

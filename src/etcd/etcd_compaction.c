@@ -110,9 +110,7 @@ static void delete_next(struct etcd_compaction *c)
  * snapshot. */
 static bool are_adjacent(struct str a, struct str b)
 {
-    size_t end = a.len;
-    while (end > 0 && a.p[end - 1] != '/')
-        end--;
+    const size_t end = str_after_last(a, '/');
     return end > 0 && str_starts(b, str_slice(a, 0, end));
 }
 

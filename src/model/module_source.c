@@ -44,9 +44,7 @@ struct str module_source_without_map(struct str source)
     size_t end = source.len;
     while (end > 0 && (source.p[end - 1] == '\n' || source.p[end - 1] == '\r'))
         end--;
-    size_t begin = end;
-    while (begin > 0 && source.p[begin - 1] != '\n')
-        begin--;
+    const size_t begin = str_after_last(str_slice(source, 0, end), '\n');
     const struct str line = str_slice(source, begin, end);
     /* In JavaScript, these end a comment too. */
     const bool is_one_line = !str_contains(line, STR("\r")) && !str_contains(line, STR("\xe2\x80"));

@@ -18,23 +18,16 @@ static bool is_name(struct str name)
     return str_ends(name, STR(".wasm")) && is_one_line(name);
 }
 
-/* Returns the offset after the last c, or 0. */
-static size_t after_last(struct str text, char c)
-{
-    const char *found = text.len > 0 ? memrchr(text.p, c, text.len) : NULL;
-    return found != NULL ? (size_t)(found - text.p) + 1 : 0;
-}
-
 bool module_wasm_take(struct str *code, struct module_wasm_file *ret)
 {
     struct str text = *code;
     while (str_ends(text, STR("\n")) || str_ends(text, STR("\r")))
         text.len--;
-    const size_t begin = after_last(text, '\n');
+    const size_t begin = str_after_last(text, '\n');
     if (!str_starts(str_skip(text, begin), STR(MODULE_WASM_PREFIX)))
         return false;
     const struct str line = str_skip(text, begin + STR(MODULE_WASM_PREFIX).len);
-    const size_t data = after_last(line, ' ');
+    const size_t data = str_after_last(line, ' ');
     if (data == 0)
         return false;
     *ret = (struct module_wasm_file){str_slice(line, 0, data - 1), str_skip(line, data)};

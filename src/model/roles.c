@@ -48,9 +48,7 @@ static enum err_code read_text(json_t *roles, struct str text, struct err *e)
     struct str one = {0};
     enum err_code code = ERR_OK;
     while (code == ERR_OK && str_next_item(&text, &one)) {
-        size_t colon = one.len;
-        while (colon > 0 && one.p[colon - 1] != ':')
-            colon--;
+        const size_t colon = str_after_last(one, ':');
         code = colon == 0 ? add(roles, STR("*"), one, e)
                           : add(roles, str_trim(str_slice(one, 0, colon - 1)),
                                 str_trim(str_skip(one, colon)), e);

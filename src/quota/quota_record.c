@@ -89,9 +89,7 @@ bool quota_record_parse_store_key(struct str store_key, struct str *key, uint64_
     struct str name = {0};
     if (!system_entries_key_is(store_key, SYSTEM_ENTRIES_USAGE, &name))
         return false;
-    size_t end = name.len;
-    while (end > 0 && name.p[end - 1] != '\0')
-        end--;
+    const size_t end = str_after_last(name, '\0');
     *key = str_slice(name, 0, end);
     return end > 0 && end <= NODE_QUOTAS_KEY_MAX &&
            str_to_u64(str_skip(name, end), INT64_MAX, writer);

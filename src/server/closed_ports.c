@@ -15,10 +15,8 @@ static int64_t port_of(struct str url)
 {
     const int64_t standard = str_starts(url, STR("https:")) ? HTTPS_PORT : HTTP_PORT;
     const size_t end = str_index(url, '/', sizeof("https://") - 1);
-    size_t at = end;
+    const size_t at = str_after_last(str_slice(url, 0, end), ':');
     uint64_t port = 0;
-    while (at > 0 && url.p[at - 1] != ':')
-        at--;
     return str_to_u64(str_slice(url, at, end), UINT16_MAX, &port) ? (int64_t)port : standard;
 }
 

@@ -22,9 +22,7 @@ static json_t *without_folder(struct str line, const char *folder)
 {
     const struct str path = str_of(folder);
     struct buf text;
-    size_t last = path.len;
-    while (last > 0 && path.p[last - 1] != '/')
-        last--;
+    const size_t last = str_after_last(path, '/');
     const struct str name = str_skip(path, last);
     buf_init(&text, LINE_MAX_BYTES);
     for (size_t i = 0; i < line.len;) {

@@ -7,9 +7,7 @@
 static bool pop_segment(struct buf *path)
 {
     struct str s = buf_str(path);
-    size_t end = s.len;
-    while (end > 0 && s.p[end - 1] != '/')
-        end--;
+    const size_t end = str_after_last(s, '/');
     struct str last = str_skip(s, end);
     if (last.len == 0 || str_eq(last, STR("..")))
         return false;
@@ -29,9 +27,7 @@ static bool resolve(struct str from, struct str name, struct buf *out)
 {
     if (!str_starts(name, STR("./")) && !str_starts(name, STR("../")))
         return buf_add(out, name);
-    size_t dir = from.len;
-    while (dir > 0 && from.p[dir - 1] != '/')
-        dir--;
+    const size_t dir = str_after_last(from, '/');
     if (!buf_add(out, str_slice(from, 0, dir > 0 ? dir - 1 : 0)))
         return false;
     while (name.len > 0) {

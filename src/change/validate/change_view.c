@@ -215,9 +215,7 @@ struct walk {
 /* Returns true if the request deletes all documents of key's collection. */
 static bool range_deleted(const struct change_view *v, struct str key)
 {
-    size_t end = key.len;
-    while (end > 0 && key.p[end - 1] != '\0')
-        end--;
+    const size_t end = str_after_last(key, '\0');
     const struct change_part *e = overlay_get(v, str_slice(key, 0, end));
     return e != NULL && e->range;
 }

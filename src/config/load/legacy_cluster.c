@@ -80,10 +80,8 @@ static bool is_on(const struct translator *d, const char *path)
 static bool split(struct translator *d, const char *path, struct str address, struct str *host,
                   int64_t *port)
 {
-    size_t at = address.len;
+    const size_t at = str_after_last(address, ':');
     uint64_t n = 0;
-    while (at > 0 && address.p[at - 1] != ':')
-        at--;
     if (at < 2 || !str_to_u64(str_skip(address, at), UINT16_MAX, &n)) {
         report_problem(d->r, path, "expected an address such as 10.0.0.1:9080, got \"%.*s\"",
                        STR_ARG(address));

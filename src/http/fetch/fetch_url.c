@@ -192,9 +192,7 @@ static bool ends_in_number(struct str host)
 {
     if (host.len > 0 && host.p[host.len - 1] == '.')
         host.len--;
-    size_t begin = host.len;
-    while (begin > 0 && host.p[begin - 1] != '.')
-        begin--;
+    const size_t begin = str_after_last(host, '.');
     const struct str last = str_skip(host, begin);
     return is_decimal(last) || is_hexadecimal(last);
 }

@@ -228,9 +228,7 @@ static enum proxy_action rewritten_path(struct proxy_request *r, struct str *ret
 
 static struct str last_segment(struct str path)
 {
-    size_t at = path.len;
-    while (at > 0 && path.p[at - 1] != '/')
-        at--;
+    const size_t at = str_after_last(path, '/');
     return str_skip(path, at);
 }
 

@@ -78,6 +78,11 @@ static void test_parts(void **state)
     assert_int_equal(str_index(s, 'h', 99), 5);
     assert_int_equal(str_index((struct str){NULL, 0}, 'h', 0), 0);
 
+    assert_int_equal(str_after_last(s, 'l'), 4);
+    assert_int_equal(str_after_last(s, 'h'), 1);
+    assert_int_equal(str_after_last(s, 'x'), 0);
+    assert_int_equal(str_after_last((struct str){NULL, 0}, 'h'), 0);
+
     assert_str(str_skip(s, 0), "hello");
     assert_str(str_skip(s, 5), "");
     assert_str(str_slice(s, 1, 3), "el");
