@@ -1,9 +1,9 @@
 // Servers of earlier releases, and their upgrade to this build.
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, renameSync, statSync } from 'node:fs';
+import { copyFileSync, mkdirSync, renameSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { TIMEOUT_MS } from '../e2e/lib/cluster.mjs';
-import { SERVER, temporaryDirectory, until } from '../e2e/lib/gateway.mjs';
+import { BIN, SERVER, temporaryDirectory, until } from '../e2e/lib/gateway.mjs';
 
 export const LAST_RELEASE = 'c44c59c';
 
@@ -13,10 +13,14 @@ export function released(commit) {
     return join(folder, 'dgate-server');
 }
 
+const programIn = (dir) => join(dir, 'bin', 'dgate-server');
+
 // start(options) starts a server. Each one gets its own copy of the released program.
 export async function startReleased(commit, start) {
     const dir = temporaryDirectory();
-    const program = join(dir, 'dgate-server');
+    const program = programIn(dir);
+    mkdirSync(join(dir, 'bin'));
+    symlinkSync(join(BIN, '..', 'lib'), join(dir, 'lib')); // a relocatable build finds its loader there
     copyFileSync(released(commit), program);
     const node = await start({ dir, command: [program] });
     node.ownsDir = true;
@@ -25,7 +29,7 @@ export async function startReleased(commit, start) {
 
 // Upgrades such a server by SIGUSR2, and waits until the new workers serve. Old ones may still drain.
 export async function beginUpgrade(node) {
-    const program = join(node.dir, 'dgate-server');
+    const program = programIn(node.dir);
     copyFileSync(SERVER, `${program}.new`);
     renameSync(`${program}.new`, program);
     node.child.kill('SIGUSR2');
@@ -35,7 +39,7 @@ export async function beginUpgrade(node) {
 // The same, and waits until all its workers and control run this build.
 export async function upgrade(node) {
     await beginUpgrade(node);
-    const program = join(node.dir, 'dgate-server');
+    const program = programIn(node.dir);
     const isNew = ({ pid }) => statSync(`/proc/${pid}/exe`).ino === statSync(program).ino;
     await until('the new version serves', () => node.children().every(isNew), TIMEOUT_MS);
 }
