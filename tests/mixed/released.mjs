@@ -13,7 +13,7 @@ export function released(commit) {
     return join(folder, 'dgate-server');
 }
 
-const programIn = (dir) => join(dir, 'bin', 'dgate-server');
+export const programIn = (dir) => join(dir, 'bin', 'dgate-server');
 
 // start(options) starts a server. Each one gets its own copy of the released program.
 export async function startReleased(commit, start) {

@@ -2,11 +2,10 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, renameSync } from 'node:fs';
-import { join } from 'node:path';
 import test from 'node:test';
 import { Gateway, SERVER } from '../e2e/lib/gateway.mjs';
 import { DAMAGES, checkRoutes, folderOf, readerTables, reload, signalAndWait, startAgain, writeAndCheck } from '../e2e/lib/store_folder.mjs';
-import { LAST_RELEASE, released, startReleased, upgrade } from './released.mjs';
+import { LAST_RELEASE, programIn, released, startReleased, upgrade } from './released.mjs';
 
 async function start(t, config) {
     const gateway = await startReleased(LAST_RELEASE, (options) => new Gateway({ workers: 1, ...config }, options).start());
@@ -50,7 +49,7 @@ test('an upgrade returns to storage.dir from the empty store of the last release
 test('the last release takes over again while the folder is whole', async (t) => {
     const gateway = await start(t);
     const names = [];
-    const program = join(gateway.dir, 'dgate-server');
+    const program = programIn(gateway.dir);
     await upgrade(gateway);
     await writeAndCheck(gateway, names, 'upgraded');
     copyFileSync(released(LAST_RELEASE), `${program}.new`);
