@@ -28,14 +28,18 @@ const PARTS = [
     /^sockets\/|^node\/(net|tls|dns)$/,
     /^wasm\//,
     /^websocket\/|^web\/websocket|^builtins\/pubsub$/,
+    /^web\/buffer|^node\/buffer$/,
     /^node\/(?!(library|packages|process|registry)$)/,
     /^web\/subtle\//,
     /^web\/(url|search_params$)/,
-    /^web\/(blob$|buffer|caches|clone|compression|form_data|messages)/,
+    /^web\/(blob$|caches|clone|compression|form_data|messages)/,
     /^builtins\/(?!index$|http$)|^jwt$/,
     /^script_/,
+    /^web\/(abort|events)$/,
+    /^(identity|policy_handlers)$/,
+    /^(fetch_route|finished|scheduled|watch_events|web\/(local_fetch|upload)|\.\.\/shared\/mime)$/,
 ];
-const SCRIPTS_MAX = 16; // JS_SHARDS_LIBRARY_PARTS
+const SCRIPTS_MAX = 24; // JS_SHARDS_LIBRARY_PARTS
 
 function readCache() {
     try {

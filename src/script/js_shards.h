@@ -12,7 +12,7 @@
 struct heap_owner;
 struct script_vm;
 
-enum { JS_SHARDS_MAX = 16, JS_SHARDS_LIBRARY_PARTS = 16 };
+enum { JS_SHARDS_MAX = 16, JS_SHARDS_LIBRARY_PARTS = 24 };
 
 struct js_shard {
     struct script_vm *vm;

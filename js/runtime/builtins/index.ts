@@ -70,7 +70,7 @@ const builtins: Record<string, MakeBuiltin | undefined> = {
     "dgate/tool": toolModule,
     "dgate/policies/validate": () => (require("../node/packages") as typeof import("../node/packages")).loadPackage("validate") as object,
     buffer: () =>
-        (bufferModule ??= esModule(addLazily((require("../web/buffer") as typeof import("../web/buffer")).bufferModule, "bufferChecks", ["isAscii", "isUtf8"]))),
+        (bufferModule ??= esModule(addLazily((require("../node/buffer") as typeof import("../node/buffer")).bufferModule, "bufferChecks", ["isAscii", "isUtf8"]))),
     console: (module) => esModule(completeConsole(makeConsole(module))),
     url: () =>
         (urlModule ??= esModule(

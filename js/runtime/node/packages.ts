@@ -1,7 +1,7 @@
 // The npm packages of js/packages/main.ts, linked to the runtime library.
 
 import { host } from "../host";
-import { bufferModule } from "../web/buffer";
+import { bufferModule } from "./buffer";
 
 type Packages = typeof import("../../packages/main");
 

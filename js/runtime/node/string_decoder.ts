@@ -1,6 +1,6 @@
 // node:string_decoder: the package string_decoder, which would print a Uint8Array as a list of numbers.
 
-import { asBuffer } from "../web/buffer";
+import { asBuffer } from "../web/buffer_package";
 import { loadPackage } from "./packages";
 
 type Write = (this: unknown, data: unknown) => string;

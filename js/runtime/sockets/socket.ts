@@ -7,7 +7,7 @@ import { host } from "../host";
 import { streamModule } from "../node/stream";
 import type { Timer } from "../timer";
 import { startTimer } from "../timers";
-import { bufferOver } from "../web/buffer";
+import { Bytes } from "../web/buffer";
 import { isIP, portOf } from "./addresses";
 import { codedError, Connection, WRITE_MAX, type Facts, type Listener } from "./connection";
 
@@ -175,7 +175,7 @@ export class Socket extends Duplex {
     }
 
     #receive(bytes: ArrayBuffer): void {
-        const chunk = bufferOver(bytes);
+        const chunk = new Bytes(bytes);
         const state = this._readableState;
         this.bytesRead += chunk.length;
         this.#touch();

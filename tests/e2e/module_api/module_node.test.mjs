@@ -58,13 +58,18 @@ const CASES = {
         return [views, copies, writes, whole.toString(), made.map((x) => Object.getPrototypeOf(x) === Buffer.prototype && x.constructor === Buffer && Buffer.isBuffer(x)),
             Buffer.alloc(9, "base64url").toString(), [-1, "1", 2 ** 53].map((size) => codeOf(() => Buffer.allocUnsafe(size)) !== "no error")];`,
     'a Buffer takes only whole characters and valid hex': `
-        const written = [["é€z", 0, 3], ["a😀", 1, 4], ["é", 4], ["abc", "utf16le"], ["616", "hex"], ["61", 0, 0, "hex"], ["a", 0, -1], ["a", 1.5], [5]]
+        const written = [["é€z", 0, 3], ["a😀", 1, 4], ["é", 4], ["abc", "utf16le"], ["616", "hex"], ["61", 0, 0, "hex"], ["a", -1], ["a", 6], [5]]
             .map((args) => { const x = Buffer.alloc(5); try { return [x.write(...args), x.toString("hex")]; } catch (error) { return error.code; } });
         return [written, ["6g61", "61 62", "-1", "616", "61Ff"].map((text) => [...Buffer.from(text, "hex")])];`,
+    'a Buffer converts the odd ranges that earlier releases converted': [`
+        const after = (method, ...args) => { const x = Buffer.alloc(4); x[method](...args); return x.toString("hex"); };
+        return [[1.5], [0, -1], [0, 2 ** 31], [1, NaN], ["1", "1"], [null, 1.9]].map((range) => after("write", "ab", ...range))
+            .concat([[1.5], [1, 3.5], [0, -1], [undefined, -1], [NaN, 2]].map((range) => after("fill", 1, ...range)));`,
+    ['00616200', '61620000', '61620000', '00616200', '00610000', '61000000', '00010101', '00010100', '00000000', '00000000', '01010000']],
     'searches, odd ranges and rarer methods of a Buffer': `
         const x = Buffer.from("abcab"), y = Buffer.alloc(8);
-        return [x.lastIndexOf("ab", "utf8"), x.indexOf("YWI", 1, "base64url"), x.includes("6361", "hex"), x.includes(""), x.indexOf("ab", 1.5), x.copy(y, 0, 1, NaN), x.indexOf("", 9), x.lastIndexOf(""),
-            codeOf(() => y.fill(1, 0, -1)), x.copy(y, 1.5, "1", 3.5), y.utf8Write("é", 4), y.latin1Slice(1, 6), y.hexSlice(), String(y.readBigUint64BE()),
+        return [x.lastIndexOf("ab", "utf8"), x.indexOf("YWI", 1, "base64url"), x.includes("6361", "hex"), x.includes(""), x.indexOf("ab", 1.5), x.copy(y, 0, 1, NaN), x.copy(y, 0, 5, NaN), x.indexOf("", 9), x.lastIndexOf(""),
+            x.copy(y, 1.5, "1", 3.5), y.utf8Write("é", 4), y.latin1Slice(1, 6), y.hexSlice(), String(y.readBigUint64BE()),
             [...Buffer.copyBytesFrom(new Uint16Array([1, 2, 3]), 1, 1)], x.constructor.name];`,
     'a timer is the receiver of its callback': `
         return new Promise((done) => { const timer = setInterval(function () { clearInterval(timer); done(this === timer); }, 1); });`,
