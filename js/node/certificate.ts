@@ -59,7 +59,16 @@ function grouped(pairs: Pair[], keepsLists: boolean): object {
     return all;
 }
 
-function legacyKey(key: Key): Options {
+// A certificate may have a type of key that modules cannot use, such as DSA. It then has no details of the key.
+function legacyKey(certificate: X509Certificate): Options {
+    try {
+        return keyDetails(certificate.publicKey);
+    } catch {
+        return {};
+    }
+}
+
+function keyDetails(key: Key): Options {
     const { modulusLength, publicExponent, namedCurve } = key.asymmetricKeyDetails as { modulusLength?: number; publicExponent?: bigint; namedCurve?: string };
     const { n, x, y } = key.export({ format: "jwk" }) as Record<string, string>;
     if (namedCurve !== undefined) {
@@ -211,7 +220,7 @@ export class X509Certificate {
             ...(names !== undefined && { subjectaltname: this.subjectAltName }),
             ...(access !== undefined && { infoAccess: grouped(access.map(([method, [kind, value]]) => [`${method} - ${kind}`, value]), true) }),
             ca,
-            ...legacyKey(this.publicKey),
+            ...legacyKey(this),
             valid_from: this.validFrom,
             valid_to: this.validTo,
             fingerprint,

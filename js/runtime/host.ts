@@ -100,6 +100,7 @@ export const enum SocketCommand {
     Close,
     KeepAlive,
     NoKeepAlive,
+    ResetOnClose,
 }
 
 export const enum Redirect {
@@ -300,7 +301,7 @@ export interface Host {
     backgroundMove(program: number, module: string, handle: number): void;
     backgroundRunning(): string | undefined; // "PROGRAM MODULE" of the running module, if it has background timers
     // These take the handle of a background. The ticket is settled whenever socketPoll() has an event.
-    socketConnect(handle: number, ticket: number, host: string, port: number): number; // its ID
+    socketConnect(handle: number, ticket: number, host: string, port: number, family: number): number; // its ID
     socketPoll(handle: number, id: number): ArrayBuffer | string | number; // data, "CODE message", or another event
     socketWrite(handle: number, id: number, data: Bytes): boolean | undefined; // false: wait; undefined: it has ended
     socketCommand(handle: number, id: number, command: SocketCommand): boolean; // false: it has ended, like the next
@@ -322,6 +323,7 @@ export interface Host {
     eventsRead(handle: number, id: number): number;
     eventsClose(handle: number, id: number): void;
     subscriberOpen(handle: number): number;
+    subscriberDrain(handle: number, number: number): void;
     subscriberConnect(handle: number, number: number, socketHandle: number, socketId: number): void;
     subscriberSet(handle: number, number: number, topic: string, subscribes: boolean): void;
     quotaList(handle: number): string; // JSON

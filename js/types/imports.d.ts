@@ -165,6 +165,7 @@ declare module "node:net" {
     export interface ConnectOptions {
         port: number;
         host?: string;
+        family?: 0 | 4 | 6;
         timeout?: number;
         keepAlive?: boolean;
         allowHalfOpen?: boolean;
@@ -193,6 +194,7 @@ declare module "node:net" {
         pause(): this;
         resume(): this;
         destroy(error?: Error): this;
+        resetAndDestroy(): this;
         setEncoding(encoding: string): this;
         setTimeout(ms: number, listener?: () => void): this;
         /** true exempts the socket from limits.module_socket_idle_ms. */
@@ -231,7 +233,10 @@ declare module "node:tls" {
         valid_to: string;
         fingerprint256: string;
         serialNumber: string;
+        pubkey?: Uint8Array;
         raw: Uint8Array;
+        /** With getPeerCertificate(true) and in checkServerIdentity. A root is its own issuer. */
+        issuerCertificate?: PeerCertificate;
     }
     export interface ConnectionOptions extends Partial<ConnectOptions>, SecureContextOptions {
         /** A socket to upgrade, instead of host and port. */
@@ -247,7 +252,7 @@ declare module "node:tls" {
         readonly authorized: boolean;
         readonly authorizationError: string | null;
         readonly alpnProtocol: string | false | null;
-        getPeerCertificate(): PeerCertificate;
+        getPeerCertificate(withIssuers?: boolean): PeerCertificate;
         getProtocol(): string | null;
         getCipher(): { name: string; standardName: string; version: string } | undefined;
     }

@@ -665,6 +665,25 @@ static void on_records_task(struct loop_task *t)
     records_destroy(q);
 }
 
+static const char *code_of(int status)
+{
+    switch (status) {
+#define CODE(name)                                                                                 \
+    case ARES_##name:                                                                              \
+        return #name;
+        CODE(ENOTFOUND)
+        CODE(ENODATA)
+        CODE(ETIMEOUT)
+        CODE(EREFUSED)
+        CODE(ECONNREFUSED)
+        CODE(EBADNAME)
+        CODE(EBADRESP)
+#undef CODE
+    default:
+        return "ESERVFAIL";
+    }
+}
+
 /* NOLINTNEXTLINE(readability-non-const-parameter): the signature of ares_callback */
 static void on_records_answer(void *arg, int status, int timeouts, unsigned char *message, int len)
 {
@@ -684,6 +703,7 @@ static void on_records_answer(void *arg, int status, int timeouts, unsigned char
         q->result.status = RESOLVER_RECORDS_FAILED;
     /* Also for NONE, where it tells a missing name from missing records. */
     q->result.error = status != ARES_SUCCESS ? ares_strerror(status) : NULL;
+    q->result.code = status != ARES_SUCCESS ? code_of(status) : NULL;
     loop_schedule(q->resolver->loop, &q->task);
 }
 

@@ -93,7 +93,8 @@ enum resolver_records_status {
 struct resolver_records_result {
     enum resolver_records_status status;
     struct str message; /* ANSWERED: the DNS response, for codec/dns_*.h */
-    const char *error;  /* FAILED: the reason */
+    const char *error;  /* NONE and FAILED: the reason */
+    const char *code;   /* and its name in c-ares and Node.js, such as "ETIMEOUT" */
 };
 
 struct resolver_records;

@@ -7,6 +7,8 @@ import { addWaiting, removeWaiting } from "../current";
 import { host } from "../host";
 import { isIP } from "../sockets/addresses";
 import { codedError } from "../sockets/connection";
+import type { Timer } from "../timer";
+import { startTimer } from "../timers";
 import { loadNode } from "./library";
 
 interface Address {
@@ -48,12 +50,12 @@ function query(background: Background, name: string): Promise<string> {
     return waitIn(background)((handle, ticket) => host.lookup(handle, ticket, name), (why, isDenied) => errorOf(isDenied ? "EACCES" : "ENOTFOUND", why));
 }
 
-function addressesOf(background: Background, name: string, family: number): Promise<Address[]> {
+function addressesOf(background: Background, name: string, family: number, codeIfNone = "ENOTFOUND"): Promise<Address[]> {
     if (isIP(name) !== 0) return Promise.resolve([{ address: name, family: isIP(name) }]);
     return query(background, name).then((text) => {
         const all = text.trim().split(" ").map((address) => ({ address, family: isIP(address) }));
         const found = all.filter((a) => family === 0 || a.family === family);
-        if (found.length === 0) throw codedError("ENOTFOUND", `getaddrinfo ENOTFOUND ${name}: it has no IPv${family} address`);
+        if (found.length === 0) throw codedError(codeIfNone, `getaddrinfo ${codeIfNone} ${name}: it has no IPv${family} address`);
         return found;
     });
 }
@@ -65,26 +67,41 @@ function resolveFunctions(background: Background, watch = (found: Promise<unknow
     const resolve = (name: unknown, type = "A"): Promise<unknown[]> => {
         if (type === "SRV" || type === "TXT") return watch(loadNode<typeof import("../../node/dns_records")>("dnsRecords").resolveRecords(waitIn(background), String(name), type));
         if (type !== "A" && type !== "AAAA") unsupported(`resolve() of ${type} records`);
-        return watch(addressesOf(background, String(name), type === "A" ? 4 : 6).then((all) => all.map((a) => a.address)));
+        return watch(addressesOf(background, String(name), type === "A" ? 4 : 6, "ENODATA").then((all) => all.map((a) => a.address)));
     };
     const of = (type: string) => (name: unknown, options?: { ttl?: boolean }) => (options?.ttl ? unsupported("resolve4() or resolve6() with ttl") : resolve(name, type));
     return { resolve, resolve4: of("A"), resolve6: of("AAAA"), resolveSrv: of("SRV"), resolveTxt: of("TXT") };
+}
+
+// Returns the milliseconds that a Resolver waits for all tries together; Infinity: the gateway's resolver decides.
+function patienceOf({ timeout = -1, tries = 4 }: { timeout?: number; tries?: number }): number {
+    for (const [name, value, least] of [["timeout", timeout, -1], ["tries", tries, 1]] as const)
+        if (!Number.isInteger(value) || value < least) throw codedError("ERR_OUT_OF_RANGE", `the option ${name} must be an integer from ${least}, not ${String(value)}`, RangeError);
+    return timeout > 0 ? timeout * tries : Infinity;
 }
 
 // adapt gives a function the style of node:dns or of node:dns/promises.
 function resolverClass(background: Background, adapt: (start: Start) => unknown) {
     return class Resolver {
         readonly #pending = new Set<(error: Error) => void>();
+        readonly #patience: number;
 
-        constructor() {
+        constructor(options?: object) {
+            this.#patience = patienceOf(options ?? {});
             Object.assign(this, unsupportedFunctions());
             for (const [name, start] of Object.entries(resolveFunctions(background, (found) => this.#watch(found)))) Object.assign(this, { [name]: adapt(start) });
         }
 
         #watch(found: Promise<unknown[]>): Promise<unknown[]> {
             return new Promise((resolve, reject) => {
+                const expire = (): void => reject(codedError("ETIMEOUT", `the DNS query has no response after ${this.#patience} ms`));
+                let timer: Timer | undefined;
                 this.#pending.add(reject);
-                void found.then(resolve, reject).then(() => this.#pending.delete(reject));
+                void found.then(resolve, reject).then(() => {
+                    timer?.stop();
+                    this.#pending.delete(reject);
+                });
+                if (this.#patience < Infinity) timer = callIn(background.state(), () => startTimer(expire, this.#patience));
             });
         }
 

@@ -3,7 +3,8 @@
 import type { Background } from "../background";
 import { isIP, isIPv4, isIPv6 } from "../sockets/addresses";
 import { codedError } from "../sockets/connection";
-import { connectArguments, Socket as Base, type SocketOptions } from "../sockets/socket";
+import { Socket as Base } from "../sockets/socket";
+import { connectArguments, type SocketOptions } from "../sockets/socket_options";
 
 export const unsupported = (name: string) =>
     function (): never {
@@ -37,6 +38,6 @@ export function makeNet(background: Background): object {
         isIPv6,
         getDefaultAutoSelectFamily: () => true,
         getDefaultAutoSelectFamilyAttemptTimeout: () => 250,
-        ...Object.fromEntries(["Server", "createServer", "BlockList", "SocketAddress"].map((name) => [name, unsupported(`net.${name}`)])),
+        ...Object.fromEntries(["Server", "createServer", "BlockList", "SocketAddress", "setDefaultAutoSelectFamily", "setDefaultAutoSelectFamilyAttemptTimeout"].map((name) => [name, unsupported(`net.${name}`)])),
     };
 }

@@ -1,9 +1,10 @@
 // node:tls, for clients. Each module instance has its own copy, as of node:net.
 
 import type { Background } from "../background";
-import { checkServerIdentity, peerCertificate, type PeerCertificate } from "../sockets/certificates";
+import { checkServerIdentity, linkedCertificates, parseCertificate, parseChain, type PeerCertificate } from "../sockets/certificates";
 import { codedError, type TlsSettings } from "../sockets/connection";
-import { connectArguments, CONNECTED, CONNECTION, FACTS, OPEN, SECURED, Socket, TAKE_OVER, type SocketOptions } from "../sockets/socket";
+import { CONNECTED, CONNECTION, FACTS, OPEN, SECURED, Socket, TAKE_OVER } from "../sockets/socket";
+import { connectArguments, type SocketOptions } from "../sockets/socket_options";
 import { SecureContext, tlsSettings, type TlsOptions } from "../sockets/tls_settings";
 import { unsupported } from "./net";
 
@@ -12,6 +13,11 @@ interface Options extends SocketOptions, TlsOptions {
     isServer?: boolean;
     checkServerIdentity?: (name: string, cert: PeerCertificate) => unknown;
 }
+
+const UNSUPPORTED = [
+    ...["enableTrace", "exportKeyingMaterial", "getEphemeralKeyInfo", "getFinished", "getPeerFinished", "getSharedSigalgs"],
+    ...["renegotiate", "setKeyCert", "setMaxSendFragment", "setServername"],
+];
 
 class Base extends Socket {
     readonly encrypted = true;
@@ -44,14 +50,13 @@ class Base extends Socket {
         } catch (error) {
             this.destroy(error);
         }
-        if (!wasConnecting || this.destroyed) return;
-        this.emit("connect");
-        this.emit("ready");
+        if (wasConnecting && !this.destroyed) this.emit("connect");
     }
 
     override [CONNECTED](): void {
         this[FACTS] = this[CONNECTION]?.facts() ?? {};
         this.#handshake();
+        if (!this.destroyed) this.emit("ready");
     }
 
     // No data is sent or delivered before the module's own check has passed.
@@ -59,7 +64,7 @@ class Base extends Socket {
         const { tls } = (this[FACTS] = this[CONNECTION]?.facts() ?? {});
         if (tls === undefined) return; // it has failed since, which is the next event
         const name = this.#options.servername || this.#options.host || (this[CONNECTION]?.hostname ?? "");
-        const rejection = tls.error === null ? this.#checkName?.(name, this.getPeerCertificate()) : undefined;
+        const rejection = tls.error === null ? this.#checkName?.(name, this.getPeerCertificate(true)) : undefined;
         if (rejection && this.#options.rejectUnauthorized !== false) return void this.destroy(rejection);
         const { code, message } = (rejection ?? {}) as { code?: string; message?: string };
         this.authorized = tls.error === null && !rejection;
@@ -70,10 +75,26 @@ class Base extends Socket {
         this.emit("secureConnect");
     }
 
-    getPeerCertificate(): PeerCertificate {
-        const certificate = this[FACTS].tls?.certificate;
-        return certificate ? peerCertificate(certificate) : {};
+    getPeerCertificate(isDetailed = false): PeerCertificate {
+        const chain = this[FACTS].tls?.chain ?? [];
+        return isDetailed ? linkedCertificates(parseChain(chain)) : (parseChain(chain.slice(0, 1))[0]?.toLegacyObject() ?? {});
     }
+
+    getPeerX509Certificate(): object | undefined {
+        return parseChain(this[FACTS].tls?.chain ?? [])[0];
+    }
+
+    getX509Certificate(): ReturnType<typeof parseCertificate> | undefined {
+        const { cert } = JSON.parse(this.#settings.json) as { cert: string };
+        return cert === "" ? undefined : parseCertificate(cert);
+    }
+
+    getCertificate(): object {
+        return this.getX509Certificate()?.toLegacyObject() ?? {};
+    }
+
+    // Renegotiation is always off.
+    disableRenegotiation(): void {}
 
     getProtocol(): string | null {
         return this[FACTS].tls?.version ?? null;
@@ -89,10 +110,18 @@ class Base extends Socket {
         return undefined;
     }
 
+    getTLSTicket(): undefined {
+        return undefined;
+    }
+
+    setSession(): void {}
+
     isSessionReused(): boolean {
         return false;
     }
 }
+
+for (const name of UNSUPPORTED) Object.defineProperty(Base.prototype, name, { value: unsupported(`TLSSocket.${name}`), writable: true, configurable: true });
 
 export function makeTls(background: Background): object {
     class TLSSocket extends Base {
@@ -105,7 +134,8 @@ export function makeTls(background: Background): object {
         const [options, listener] = connectArguments(args) as [Options, (() => void) | undefined];
         const socket = new TLSSocket(options.socket, options);
         if (listener !== undefined) socket.once("secureConnect", listener);
-        return options.socket ? socket.setTimeout(options.timeout ?? 0) : socket.connect(options);
+        if (!options.socket) return socket.connect(options);
+        return options.timeout ? socket.setTimeout(options.timeout) : socket;
     }
 
     return {

@@ -1,43 +1,36 @@
-// Peer certificates as node:tls presents them, and its check of the server's name.
+// Certificates as node:tls presents them, and its check of the server's name.
 
-import { Encoding, HashAlgorithm, hashForm, host } from "../host";
+import type { X509Certificate } from "../../node/certificate";
+import { findBuiltin } from "../node/registry";
 import { Buffer } from "../web/buffer";
-import { isIP } from "./addresses";
-import { codedError, type Certificate } from "./connection";
-
-type Name = Record<string, string | string[] | undefined>;
+import { isIP, isSameAddress } from "./addresses";
+import { codedError } from "./connection";
 
 export interface PeerCertificate {
-    subject?: Name;
+    subject?: Record<string, string | string[] | undefined>;
     subjectaltname?: string;
+    issuerCertificate?: PeerCertificate | undefined;
 }
 
-function nameOf(attributes: [string, string][]): Name {
-    const name = Object.create(null) as Name;
-    for (const [key, value] of attributes) name[key] = name[key] === undefined ? value : [name[key], value].flat();
-    return name;
+// data is PEM or DER.
+export function parseCertificate(data: unknown): X509Certificate {
+    return new (findBuiltin("crypto") as { X509Certificate: typeof X509Certificate }).X509Certificate(data);
 }
 
-// A comma in a name must not read as the start of another.
-const quoted = (value: string): string => (/^[!#-+\--~]*$/.test(value) ? value : JSON.stringify(value).replaceAll(",", "\\u002c"));
+// Each certificate of the result has the next as its issuerCertificate. chain is DER in base64.
+export function parseChain(chain: string[]): X509Certificate[] {
+    const all = chain.map((der) => parseCertificate(Buffer.from(der, "base64")));
+    return all.map((certificate, i) => Object.defineProperty(certificate, "issuerCertificate", { value: all[i + 1] }));
+}
 
-export function peerCertificate(c: Certificate): PeerCertificate {
-    const raw = Buffer.from(c.der, "base64") as Uint8Array;
-    const fingerprint = (algorithm: HashAlgorithm): string =>
-        (host.hashOnce(hashForm(algorithm, Encoding.Hex), raw) as string).toUpperCase().replace(/..(?!$)/g, "$&:");
-    const all = {
-        subject: nameOf(c.subject),
-        issuer: nameOf(c.issuer),
-        ...(c.names.length > 0 && { subjectaltname: c.names.map(([kind, value]) => `${kind}:${quoted(value)}`).join(", ") }),
-        valid_from: c.from,
-        valid_to: c.to,
-        fingerprint: fingerprint(HashAlgorithm.Sha1),
-        fingerprint256: fingerprint(HashAlgorithm.Sha256),
-        fingerprint512: fingerprint(HashAlgorithm.Sha512),
-        serialNumber: c.serial,
-        raw,
-    };
-    return all;
+// Returns the first certificate, linked to its issuers. A root is its own issuer.
+export function linkedCertificates(chain: X509Certificate[]): PeerCertificate {
+    const all = chain.map((certificate) => certificate.toLegacyObject() as PeerCertificate);
+    for (const [i, certificate] of chain.entries()) {
+        const issuer = all[i + 1] ?? (certificate.checkIssued(certificate) ? all[i] : undefined);
+        if (issuer !== undefined) (all[i] as PeerCertificate).issuerCertificate = issuer;
+    }
+    return all[0] ?? {};
 }
 
 const normal = (name: string): string => name.toLowerCase().replace(/\.$/, "");
@@ -53,7 +46,8 @@ export function checkServerIdentity(hostname: string, cert: PeerCertificate): Er
     const entries = cert.subjectaltname?.split(", ") ?? [];
     const valuesOf = (kind: string): string[] => entries.filter((entry) => entry.startsWith(kind)).map((entry) => entry.slice(kind.length));
     const patterns = valuesOf("DNS:").length > 0 ? valuesOf("DNS:") : [cert.subject?.CN ?? []].flat();
-    if (isIP(name) !== 0 ? valuesOf("IP Address:").includes(name) : patterns.some((pattern) => matches(name, normal(pattern)))) return undefined;
+    const isListed = isIP(name) !== 0 ? valuesOf("IP Address:").some((ip) => isSameAddress(ip, name)) : patterns.some((pattern) => matches(name, normal(pattern)));
+    if (isListed) return undefined;
     const reason = `${name} is not among the certificate's names: ${cert.subjectaltname ?? patterns.join(", ")}`;
     return Object.assign(codedError("ERR_TLS_CERT_ALTNAME_INVALID", reason), { reason, host: hostname, cert });
 }

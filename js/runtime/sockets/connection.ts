@@ -18,6 +18,11 @@ const enum Event {
 
 export const WRITE_MAX = 64 * 1024;
 
+const ERRNO: Record<string, number | undefined> = {
+    EACCES: -13, EINVAL: -22, EMFILE: -24, EPIPE: -32, EPROTO: -71, EADDRNOTAVAIL: -99, ENETUNREACH: -101,
+    ECONNRESET: -104, ETIMEDOUT: -110, ECONNREFUSED: -111, EHOSTUNREACH: -113, ENOTFOUND: -3008,
+};
+
 export interface Listener {
     connected(): void;
     secured(): void;
@@ -26,20 +31,10 @@ export interface Listener {
     failed(error: Error): void; // the connection is closed
 }
 
-export interface Certificate {
-    subject: [string, string][];
-    issuer: [string, string][];
-    names: [string, string][];
-    from: string;
-    to: string;
-    serial: string;
-    der: string;
-}
-
 export interface Facts {
     remote?: [address: string, port: number];
     local?: [address: string, port: number];
-    tls?: { error: string | null; alpn: string | null; version: string; cipher: string; standardCipher: string; certificate: Certificate | null };
+    tls?: { error: string | null; alpn: string | null; version: string; cipher: string; standardCipher: string; chain: string[] };
 }
 
 export interface TlsSettings {
@@ -68,10 +63,11 @@ export class Connection {
         readonly hostname: string,
         readonly port: number,
         public listener: Listener,
+        family = 0,
     ) {
         this.context = background.state();
         this.#handle = this.context.handle;
-        this.#id = host.socketConnect(this.#handle, this.#ticket, hostname, port);
+        this.#id = host.socketConnect(this.#handle, this.#ticket, hostname, port, family);
         putWaiting(this.#handle, this.#ticket, { settle: () => this.#poll(), fail: () => undefined });
     }
 
@@ -153,6 +149,11 @@ export class Connection {
         host.socketCommand(this.#handle, this.#id, SocketCommand.Close);
     }
 
+    // Makes close() send a TCP reset.
+    setReset(): void {
+        this.#command(SocketCommand.ResetOnClose);
+    }
+
     #command(command: SocketCommand): void {
         if (!this.#isClosed && !host.socketCommand(this.#handle, this.#id, command)) this.#lose();
     }
@@ -167,8 +168,9 @@ export class Connection {
     #fail(text: string): void {
         const code = text.slice(0, text.indexOf(" "));
         const syscall = this.#isConnected ? (code === "EPIPE" ? "write" : "read") : code === "ENOTFOUND" ? "getaddrinfo" : "connect";
+        const place = code === "ENOTFOUND" ? { hostname: this.hostname } : undefined;
         this.close();
-        this.listener.failed(Object.assign(codedError(code, `${syscall} ${text}`), { syscall, address: this.hostname, port: this.port }));
+        this.listener.failed(Object.assign(codedError(code, `${syscall} ${text}`), { errno: ERRNO[code], syscall, address: this.hostname, port: this.port }, place));
     }
 
     #dispatch(event: ArrayBuffer | string | Event): void {

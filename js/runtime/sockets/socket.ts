@@ -8,15 +8,16 @@ import { streamModule } from "../node/stream";
 import type { Timer } from "../timer";
 import { startTimer } from "../timers";
 import { Bytes } from "../web/buffer";
+import { NOT_ASCII } from "../web/buffer_text";
 import { isIP, portOf } from "./addresses";
 import { codedError, Connection, WRITE_MAX, type Facts, type Listener } from "./connection";
-
-export type Done = (error?: unknown) => void;
+import { checkOptions, connectArguments, familyOf, type Done, type SocketOptions } from "./socket_options";
 
 // The part of Duplex that this file uses.
 interface DuplexStream {
-    _readableState: { flowing: boolean | null; length: number; decoder: unknown };
-    _writableState: { length: number; ending: boolean; corked: number };
+    _readableState: { flowing: boolean | null; length: number; decoder: unknown; endEmitted: boolean };
+    _writableState: { length: number; ending: boolean; corked: number; getBuffer(): { chunk: Uint8Array }[] };
+    readonly allowHalfOpen: boolean;
     readonly destroyed: boolean;
     readonly readable: boolean;
     readonly writable: boolean;
@@ -32,42 +33,12 @@ interface DuplexStream {
     write(chunk: unknown, encoding?: unknown, done?: unknown): boolean;
     end(chunk?: unknown, encoding?: unknown, done?: unknown): this;
     destroy(error?: unknown): this;
+    _undestroy(): void;
 }
 const { Duplex, addAbortSignal } = streamModule as unknown as {
     Duplex: new (options: object) => DuplexStream;
     addAbortSignal(signal: unknown, stream: DuplexStream): void;
 };
-
-export interface SocketOptions {
-    port?: unknown;
-    host?: string;
-    path?: string;
-    timeout?: number;
-    keepAlive?: boolean;
-    allowHalfOpen?: boolean;
-    signal?: { aborted: boolean };
-    onread?: { buffer: Uint8Array | (() => Uint8Array); callback(size: number, buffer: Uint8Array): unknown };
-}
-
-const UNSUPPORTED = ["fd", "lookup", "localAddress", "localPort", "blockList"];
-const NOT_ASCII = /[^\0-\x7f]/; // the length of other text is not its size
-
-// connect(options, listener), connect(port, host, listener) and, for TLS, connect(port, host, options, listener).
-export function connectArguments(args: unknown[]): [SocketOptions, Done | undefined] {
-    const [first, second] = args;
-    const options: SocketOptions = {};
-    if (typeof first === "string" && Number.isNaN(Number(first))) options.path = first;
-    else if (typeof first !== "object") options.port = first;
-    if (typeof second === "string") options.host = second;
-    Object.assign(options, ...args.filter((arg) => typeof arg === "object"));
-    return [options, args.findLast((arg) => typeof arg === "function") as Done | undefined];
-}
-
-function checkOptions(options: SocketOptions): void {
-    if (options.path) throw codedError("ERR_OPTION_NOT_IMPLEMENTED", `cannot connect to ${options.path}: modules have no Unix sockets`);
-    for (const name of UNSUPPORTED)
-        if ((options as Record<string, unknown>)[name]) throw codedError("ERR_OPTION_NOT_IMPLEMENTED", `the socket option ${name} is not supported`);
-}
 
 // The members that TLSSocket overrides or uses.
 export const CONNECTED = Symbol("connected");
@@ -80,12 +51,12 @@ export const CONNECTION = Symbol("connection");
 export class Socket extends Duplex {
     connecting = false;
     bytesRead = 0;
-    bytesWritten = 0;
     timeout: number | undefined;
     [FACTS]: Facts = {};
     declare [CONNECTION]: Connection | undefined; // emit() reads it during the constructor of Duplex
     readonly #background: Background;
     readonly #onread: SocketOptions["onread"];
+    #bytesSent = 0;
     #isOpen = false; // it accepts data
     #wantsData = false;
     #keepsAlive: boolean;
@@ -111,11 +82,23 @@ export class Socket extends Duplex {
     connect(...args: unknown[]): this {
         const [options, listener] = connectArguments(args);
         checkOptions(options);
-        if (this[CONNECTION] !== undefined || this.destroyed) throw codedError("EISCONN", "a socket connects only once: create another");
-        this[CONNECTION] = new Connection(this.#background, String(options.host || "localhost"), portOf(options.port), this.#listener());
+        const [port, family] = [portOf(options.port), familyOf(options)];
+        if (this.destroyed) this.#revive();
+        if (this[CONNECTION] !== undefined) throw codedError("EISCONN", "the socket is already connected or connecting");
+        this[CONNECTION] = new Connection(this.#background, String(options.host || "localhost"), port, this.#listener(), family);
+        this.#keepsAlive ||= options.keepAlive === true;
         this.connecting = true;
         if (listener !== undefined) this.once("connect", listener);
-        return this.setTimeout(options.timeout ?? this.timeout ?? 0);
+        const timeout = options.timeout ?? this.timeout;
+        return timeout === undefined ? this : this.setTimeout(timeout);
+    }
+
+    #revive(): void {
+        this._undestroy();
+        this[CONNECTION] = this.#partner = undefined;
+        this[FACTS] = {};
+        this.#wantsData = false;
+        this.bytesRead = this.#bytesSent = 0;
     }
 
     #listener(): Listener {
@@ -215,14 +198,19 @@ export class Socket extends Duplex {
         if (this.#isOpen && encoding === undefined && done === undefined && state.length === 0 && !state.ending && connection?.hasRoom === true) {
             const isText = typeof chunk === "string" && chunk.length <= WRITE_MAX && !NOT_ASCII.test(chunk);
             if (isText || (chunk instanceof Uint8Array && chunk.length <= WRITE_MAX)) {
-                this.bytesWritten += chunk.length;
+                this.#bytesSent += chunk.length;
                 this.#touch();
                 if (state.corked > 0 && typeof chunk !== "string") connection.stage(chunk);
                 else connection.writeNow(chunk);
                 return true;
             }
         }
-        return super.write(chunk, this.#inBackground(encoding), this.#inBackground(done));
+        if (!state.ending || this.allowHalfOpen || !this._readableState.endEmitted) return super.write(chunk, this.#inBackground(encoding), this.#inBackground(done));
+        const error = codedError("EPIPE", "This socket has been ended by the other party");
+        const callback = this.#inBackground(typeof encoding === "function" ? encoding : done);
+        if (typeof callback === "function") void Promise.resolve(error).then(callback as Done);
+        this.destroy(error);
+        return false;
     }
 
     override uncork(): void {
@@ -249,7 +237,7 @@ export class Socket extends Duplex {
     }
 
     _write(chunk: Uint8Array, _encoding: unknown, done: Done): void {
-        this.bytesWritten += chunk.length;
+        this.#bytesSent += chunk.length;
         this.#send(done, (connection, complete) => connection.write(chunk, complete));
     }
 
@@ -266,8 +254,9 @@ export class Socket extends Duplex {
 
     _destroy(error: unknown, done: Done): void {
         const pending = this.#done;
+        const code = this.connecting ? "ERR_SOCKET_CLOSED_BEFORE_CONNECTION" : "ERR_SOCKET_CLOSED";
         const closed = (): void => {
-            pending?.(error ?? codedError("ERR_SOCKET_CLOSED", "the socket was closed before the data was sent"));
+            pending?.(error ?? codedError(code, "the socket was closed before the data was sent"));
             done(error);
             void Promise.resolve().then(() => this.emit("close", error != null));
             // The TLS socket also reports a failure of the plain one.
@@ -276,6 +265,7 @@ export class Socket extends Duplex {
         this.connecting = this.#isOpen = false;
         this.#done = this.#whenOpen = undefined;
         this.#timer?.stop();
+        this.#timer = undefined;
         this[CONNECTION]?.close();
         callIn(this[CONNECTION]?.context ?? currentContext(), closed);
     }
@@ -297,7 +287,8 @@ export class Socket extends Duplex {
     }
 
     setTimeout(ms: number, listener?: Done): this {
-        if (!(typeof ms === "number" && ms >= 0)) throw codedError("ERR_OUT_OF_RANGE", "setTimeout() takes a number of milliseconds", RangeError);
+        if (typeof ms !== "number") throw codedError("ERR_INVALID_ARG_TYPE", "setTimeout() takes a number of milliseconds", TypeError);
+        if (!(ms >= 0)) throw codedError("ERR_OUT_OF_RANGE", `the timeout must be 0 or more, not ${ms}`, RangeError);
         this.#timer?.stop();
         this.#timer = undefined;
         this.timeout = ms;
@@ -333,6 +324,13 @@ export class Socket extends Duplex {
         else this.once("finish", () => this.destroy());
     }
 
+    resetAndDestroy(): this {
+        if (this[CONNECTION] === undefined || this.destroyed) return this.destroy(codedError("ERR_SOCKET_CLOSED", "the socket is not connected"));
+        if (this.connecting) return this.once("connect", () => this.resetAndDestroy());
+        this[CONNECTION].setReset();
+        return this.destroy();
+    }
+
     address(): object {
         const [address, port] = this[FACTS].local ?? [];
         return address === undefined ? {} : { address, family: this.localFamily, port };
@@ -345,6 +343,10 @@ export class Socket extends Duplex {
     get readyState(): string {
         if (this.connecting) return "opening";
         return this.readable ? (this.writable ? "open" : "readOnly") : this.writable ? "writeOnly" : "closed";
+    }
+
+    get bytesWritten(): number {
+        return this._writableState.getBuffer().reduce((sum, { chunk }) => sum + chunk.length, this.#bytesSent);
     }
 
     get bufferSize(): number {

@@ -16,12 +16,16 @@ export interface TlsOptions {
     rejectUnauthorized?: boolean;
     minVersion?: string;
     maxVersion?: string;
+    secureOptions?: number;
     ALPNProtocols?: string[] | Uint8Array;
     secureContext?: SecureContext;
 }
 
-const UNSUPPORTED = ["pfx", "passphrase", "ciphers", "sigalgs", "ecdhCurve", "secureProtocol", "pskCallback", "privateKeyEngine", "clientCertEngine"];
+const UNSUPPORTED = ["pfx", "passphrase", "ciphers", "sigalgs", "ecdhCurve", "secureProtocol", "pskCallback", "privateKeyEngine", "clientCertEngine", "requestOCSP"];
 const VERSIONS = ["TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"];
+// The bits of secureOptions that forbid something here. The others concern older versions, or loosen a check.
+const NO_TLS_1_2 = 0x08000000;
+const NO_TLS_1_3 = 0x20000000;
 
 function textOf(pem: Pem | null | undefined, name: string): string {
     if (pem === undefined || pem === null) return "";
@@ -46,12 +50,14 @@ export class SecureContext {
         const [ca, crl, cert, key] = (["ca", "crl", "cert", "key"] as const).map((name) => textOf(options[name], name));
         if (crl !== "" && ca === "") throw codedError("ERR_MISSING_OPTION", "the TLS option crl needs ca", TypeError);
         if ((cert === "") !== (key === "")) throw codedError("ERR_MISSING_OPTION", "the TLS options cert and key need each other", TypeError);
+        const bits = options.secureOptions ?? 0;
         this.#settings = {
+            trustsNoCa: ca === "" && Boolean(options.ca), // such as []
             ca: crl === "" ? ca : `${ca}\n${crl}`,
             cert,
             key,
-            needsTls13: versionOf(options.minVersion, 0) === "TLSv1.3",
-            forbidsTls13: versionOf(options.maxVersion, 2) === "TLSv1.2",
+            needsTls13: versionOf(options.minVersion, 0) === "TLSv1.3" || (bits & NO_TLS_1_2) !== 0,
+            forbidsTls13: versionOf(options.maxVersion, 2) === "TLSv1.2" || (bits & NO_TLS_1_3) !== 0,
         };
     }
 

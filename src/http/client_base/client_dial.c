@@ -306,10 +306,27 @@ static void try_next(struct client_dial *d)
         fail(d, d->code, d->detail);
 }
 
+/* Removes the addresses of the other family. Returns false if none is left. */
+static bool keep_family(struct resolver_answer *a, int family)
+{
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < a->n; i++) {
+        if (a->v[i].any.sa_family == family)
+            a->v[n++] = a->v[i];
+    }
+    a->n = n;
+    return n > 0;
+}
+
 /* Orders the addresses so that families alternate (RFC 8305 section 4), with the preferred address
  * first, and starts connecting. */
 static void begin_attempts(struct client_dial *d)
 {
+    const int family = d->target.family;
+    if (family != AF_UNSPEC && !keep_family(&d->answer, family)) {
+        fail(d, EXCHANGE_RESOLVE, family == AF_INET ? "no IPv4 address" : "no IPv6 address");
+        return;
+    }
     struct resolver_answer resolved = d->answer;
     for (uint32_t i = 1; d->target.first != NULL && i < resolved.n; i++) {
         if (!resolver_address_equal(&resolved.v[i], &d->first))

@@ -18,6 +18,7 @@ struct client_dial_target {
     struct str preface; /* sent first, before TLS; must outlive the dial; may be empty */
     uint64_t service;   /* its lane; 0: none */
     uint16_t port;
+    uint8_t family; /* of the addresses to try; AF_UNSPEC: any */
     bool is_mirror;
     const struct protected_listener *deny; /* besides those of the options; may be NULL */
     struct tls_context *tls;               /* NULL: none; borrowed */

@@ -52,6 +52,7 @@ struct tcp_client {
     bool is_shut;
     bool awaits_drain;
     bool keeps_alive;
+    bool resets;
     struct tls_client_config *tls_config; /* may be NULL */
     struct tls_peer_checks checks;        /* owns its protocols */
     void (*on_event)(void *user);
@@ -67,7 +68,10 @@ static void disconnect(struct tcp_client *c)
 {
     client_dial_cancel(c->dial);
     c->dial = NULL;
-    sock_close(&c->wire.sock);
+    if (c->resets)
+        sock_abort(&c->wire.sock);
+    else
+        sock_close(&c->wire.sock);
     http_wire_finish(&c->wire);
     timeout_clear(&c->timer);
 }
@@ -151,8 +155,10 @@ static void continue_handshake(struct tcp_client *c)
         set_open(c, TCP_CLIENT_SECURED);
     } else if (result != SOCK_AGAIN || c->wire.sock.failed) {
         const char *code = c->checks.allows_unverified ? NULL : tls_peer_checks_error(c->wire.tls);
+        if (code == NULL)
+            code = tls_peer_checks_was_closed(c->wire.tls) ? "ECONNRESET" : "EPROTO";
         (void)snprintf(text, sizeof(text), "TLS handshake failed: %s", tls_failure(c->wire.tls));
-        fail(c, code != NULL ? code : "EPROTO", text);
+        fail(c, code, text);
     }
 }
 
@@ -324,6 +330,7 @@ static void dial(struct tcp_client *c)
     const struct client_dial_target target = {.host = c->target.host,
                                               .tenant = c->target.tenant,
                                               .port = c->target.port,
+                                              .family = c->target.family,
                                               .timeout_ms = o->connect_timeout_ms};
     timeout_set_from_now(&c->timer, o->connect_timeout_ms);
     c->dial = client_dial_start(&owner, &target);
@@ -337,10 +344,9 @@ struct tcp_client *tcp_client_connect(struct tcp_client_pool *p,
     const char *denied = NULL;
     c->pool = p;
     c->tenant = tenant_of(p, target->tenant);
-    c->target =
-        (struct tcp_client_target){c->tenant->node.key,
-                                   {mem_dup(target->host.p, target->host.len), target->host.len},
-                                   target->port};
+    c->target = *target;
+    c->target.tenant = c->tenant->node.key;
+    c->target.host.p = mem_dup(target->host.p, target->host.len);
     c->on_event = on_event;
     c->user = user;
     c->task.run = on_task;
@@ -360,7 +366,7 @@ struct tcp_client *tcp_client_connect(struct tcp_client_pool *p,
 
 void tcp_client_close(struct tcp_client *c)
 {
-    if (c->state == OPEN) {
+    if (c->state == OPEN && !c->resets) {
         http_wire_flush(&c->wire);
         if (http_wire_pending(&c->wire) == 0 && !c->is_shut)
             http_wire_close_notify(&c->wire);
@@ -378,6 +384,11 @@ void tcp_client_close(struct tcp_client *c)
     str_free(c->target.host);
     free(c->error);
     free(c);
+}
+
+void tcp_client_set_reset(struct tcp_client *c)
+{
+    c->resets = true;
 }
 
 void tcp_client_set_reading(struct tcp_client *c, bool is_reading)
@@ -500,7 +511,7 @@ void tcp_client_pool_recheck(struct tcp_client_pool *p)
 struct resolver *tcp_client_pool_resolver(const struct tcp_client_pool *p, struct str tenant,
                                           struct str host, struct err *e)
 {
-    const struct tcp_client_target target = {tenant, host, 0};
+    const struct tcp_client_target target = {.tenant = tenant, .host = host};
     const char *denied = destination_is_host(host)
                              ? p->options.deny_reason(p->options.user, &target, NULL)
                              : "not a host name";

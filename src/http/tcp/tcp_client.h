@@ -17,6 +17,7 @@ struct tcp_client_target {
     struct str tenant;
     struct str host; /* a name, or an address without brackets */
     uint16_t port;   /* 0: only the name is looked up */
+    uint8_t family;  /* of the addresses to try; AF_UNSPEC: any */
 };
 
 struct tcp_client_options {
@@ -51,6 +52,9 @@ struct tcp_client *tcp_client_connect(struct tcp_client_pool *p,
 
 /* Writes what the socket accepts of the pending bytes, and frees the client. */
 void tcp_client_close(struct tcp_client *c);
+
+/* Makes tcp_client_close() discard the pending bytes, and send a TCP reset. */
+void tcp_client_set_reset(struct tcp_client *c);
 
 /* js/runtime/sockets/connection.ts has the same list. */
 enum tcp_client_event {

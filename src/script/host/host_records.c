@@ -1,4 +1,5 @@
 /* Record lookup binding: SRV and TXT records for node:dns. They are not cached. */
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/container.h"
@@ -17,7 +18,7 @@
 #include "script/script_vm.h"
 
 /* One namespace gets at most half of QUERIES_MAX. */
-enum { QUERIES_MAX = 256, RESULT_MAX = 4 * 1024 * 1024 };
+enum { QUERIES_MAX = 256, RESULT_MAX = 4 * 1024 * 1024, ERROR_SIZE = 128 };
 
 struct host_records {
     struct script_pending pending;
@@ -76,11 +77,11 @@ static void on_done(void *user, const struct resolver_records_result *result)
     struct script_run *r = l->run;
     const double ticket = l->ticket;
     json_t *records = NULL;
-    const char *error = result->error;
-    if (result->status == RESOLVER_RECORDS_ANSWERED) {
+    char error[ERROR_SIZE] = "EBADRESP malformed response";
+    if (result->status == RESOLVER_RECORDS_ANSWERED)
         records = l->is_srv ? services_of(result->message) : dns_answer_texts(result->message);
-        error = "malformed response";
-    }
+    else
+        (void)snprintf(error, sizeof(error), "%s %s", result->code, result->error);
     destroy(l);
     struct buf text;
     buf_init(&text, RESULT_MAX);
@@ -91,8 +92,8 @@ static void on_done(void *user, const struct resolver_records_result *result)
     buf_finish(&text);
 }
 
-/* lookupRecords(handle, ticket, name, isSrv): settles the ticket with JSON. Returns false if too
- * many queries are pending. */
+/* lookupRecords(handle, ticket, name, isSrv): settles the ticket with JSON, or fails it with
+ * "CODE reason". Returns false if too many queries are pending. */
 static JSValueRef lookup_records(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
                                  size_t argc, const JSValueRef argv[], JSValueRef *exception)
 {

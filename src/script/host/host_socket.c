@@ -4,6 +4,7 @@
  * its own CPU limit. */
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/socket.h>
 
 #include "base/mem.h"
 #include "codec/destination.h"
@@ -109,7 +110,7 @@ static struct host_socket *find(JSContextRef ctx, size_t argc, const JSValueRef 
     return s != NULL && s->run == r ? s : NULL;
 }
 
-/* socketConnect(handle, ticket, host, port): its ID */
+/* socketConnect(handle, ticket, host, port, family): its ID. The family is 4, 6, or 0 for any. */
 static JSValueRef connect_socket(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
                                  size_t argc, const JSValueRef argv[], JSValueRef *exception)
 {
@@ -118,6 +119,7 @@ static JSValueRef connect_socket(JSContextRef ctx, JSObjectRef function, JSObjec
     char host[DESTINATION_HOST_MAX + 2];
     struct script_run *r = host_run_or_detached(ctx, argc, argv, exception);
     const double port = host_number(ctx, argc, argv, 3);
+    const int family = (int)host_number(ctx, argc, argv, 4);
     struct tcp_client_target target = {0};
     if (r == NULL)
         return JSValueMakeUndefined(ctx);
@@ -129,6 +131,8 @@ static JSValueRef connect_socket(JSContextRef ctx, JSObjectRef function, JSObjec
         return jsvalue_throw(ctx, exception, "the host name is too long");
     target.tenant = r->program->site.ns;
     target.port = port >= 1 && port <= UINT16_MAX ? (uint16_t)port : 0;
+    if (family != 0)
+        target.family = family == 4 ? AF_INET : AF_INET6;
     struct host_socket *s = mem_alloc(sizeof(*s));
     s->pending.kind = &kind;
     s->run = r;
@@ -180,7 +184,8 @@ enum socket_command {
     SOCKET_END,
     SOCKET_CLOSE,
     SOCKET_KEEP_ALIVE,
-    SOCKET_NO_KEEP_ALIVE
+    SOCKET_NO_KEEP_ALIVE,
+    SOCKET_RESET_ON_CLOSE,
 };
 
 /* socketCommand(handle, id, command): false if it has ended */
@@ -200,6 +205,8 @@ static JSValueRef command(JSContextRef ctx, JSObjectRef function, JSObjectRef th
         tcp_client_set_keep_alive(s->client, what == SOCKET_KEEP_ALIVE);
     else if (what == SOCKET_END)
         tcp_client_end(s->client);
+    else if (what == SOCKET_RESET_ON_CLOSE)
+        tcp_client_set_reset(s->client);
     else
         drop(&s->pending);
     return JSValueMakeBoolean(ctx, true);
@@ -226,6 +233,7 @@ static JSValueRef start_tls(JSContextRef ctx, JSObjectRef function, JSObjectRef 
                                                     .name = json_text_member(o, "name")};
     struct tls_peer_checks checks = {.allows_unverified = is_set(o, "allowsUnverified"),
                                      .skips_name = is_set(o, "skipsName"),
+                                     .trusts_no_ca = is_set(o, "trustsNoCa"),
                                      .needs_tls13 = is_set(o, "needsTls13"),
                                      .forbids_tls13 = is_set(o, "forbidsTls13")};
     const bool is_valid = o != NULL && (source.name.len == 0 || destination_is_host(source.name));

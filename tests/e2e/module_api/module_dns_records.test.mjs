@@ -1,14 +1,18 @@
 // SRV and TXT lookups of node:dns, against dnsmasq.
 import assert from 'node:assert/strict';
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
 import test, { after, before } from 'node:test';
 import { Dnsmasq, srv } from '../lib/dnsmasq.mjs';
 import { Gateway } from '../lib/gateway.mjs';
-import { callCase, caseModule } from '../lib/tcp_servers.mjs';
+import { callCase, caseModule, echo, startTcpServer } from '../lib/tcp_servers.mjs';
 
 const CASES = {
     resolve: '([name, type]) => dns.promises.resolve(name, type)',
     callback: '() => new Promise((done) => new dns.Resolver().resolveTxt("db.shop.test", (...args) => done(args)))',
     many: `async () => [...new Set(await Promise.all(Array.from({ length: 140 }, () => dns.promises.resolveSrv("_db._tcp.shop.test").then(() => "ok", (error) => error.code))))]`,
+    family: 'async (options) => textOf(net.connect({ host: "db.shop.test", ...options }).end("ping"))',
+    patient: '(options) => new dns.promises.Resolver(options).resolveSrv("_db._tcp.shop.test")',
     options: `async () => [
         (await dns.promises.lookup("localhost", { all: true, order: "ipv6first" })).map(({ family }) => family),
         ...[() => dns.promises.resolve4("localhost", { ttl: true }), () => dns.promises.lookup("localhost", 5)].map((f) => { try { f(); } catch (error) { return error.code; } }),
@@ -20,13 +24,18 @@ const TEXT = [['a=1', 'b=\xc3\xa9']];
 let gateway, dnsmasq;
 const call = (name, args) => callCase(gateway, '/', name, args);
 
+async function startWith(dnsServer) {
+    const started = await new Gateway({ workers: 1, proxy: { client_transport: { dns_server: dnsServer } } }).start();
+    await started.put('namespace', { name: 'default', allowedSockets: ['*.shop.test:*', 'localhost:1'] });
+    await started.module('cases', caseModule(CASES), { moduleType: 'javascript' });
+    await started.put('route', { name: 'cases', paths: ['/'], methods: ['POST'], modules: ['cases'] });
+    return started;
+}
+
 before(async () => {
     dnsmasq = await new Dnsmasq().start([srv('_db._tcp.shop.test', 'db.shop.test', 27017, 1, 2), 'txt-record=db.shop.test,a=1,b=é', 'txt-record=other.test,a',
         'cname=alias.shop.test,db.shop.test'], { 'db.shop.test': '127.0.0.1' });
-    gateway = await new Gateway({ workers: 1, proxy: { client_transport: { dns_server: dnsmasq.address } } }).start();
-    await gateway.put('namespace', { name: 'default', allowedSockets: ['*.shop.test:27017', 'localhost:1'] });
-    await gateway.module('cases', caseModule(CASES), { moduleType: 'javascript' });
-    await gateway.put('route', { name: 'cases', paths: ['/'], methods: ['POST'], modules: ['cases'] });
+    gateway = await startWith(dnsmasq.address);
 });
 after(async () => {
     await gateway?.remove();
@@ -52,4 +61,23 @@ test('pending queries are bounded, and free their slots', async () => {
 
 test('the options of address lookups take effect or throw', async () => {
     assert.deepEqual(await call('options'), [[6, 4], 'ERR_METHOD_NOT_IMPLEMENTED', 'ERR_INVALID_ARG_VALUE']);
+});
+
+test('the option family chooses among the addresses of a name', async (t) => {
+    const { port, stop } = await startTcpServer(echo);
+    t.after(stop);
+    assert.equal(await call('family', { port, family: 4 }), 'ping');
+    assert.deepEqual(await call('family', { port, family: 6 }), { code: 'ENOTFOUND', message: `getaddrinfo ENOTFOUND db.shop.test:${port}: no IPv6 address` });
+    assert.equal((await call('family', { port, family: 5 })).code, 'ERR_INVALID_ARG_VALUE');
+    assert.equal((await call('resolve', ['db.shop.test', 'AAAA'])).code, 'ENODATA');
+});
+
+test('a Resolver gives up after its timeout for each try', async (t) => {
+    const mute = createSocket('udp4');
+    await once(mute.bind(0, '127.0.0.1'), 'listening');
+    const own = await startWith(`127.0.0.1:${mute.address().port}`);
+    t.after(() => (mute.close(), own.remove()));
+    assert.deepEqual(await callCase(own, '/', 'patient', { timeout: 10, tries: 2 }), { code: 'ETIMEOUT', message: 'the DNS query has no response after 20 ms' });
+    assert.deepEqual(await call('patient', { timeout: 60000 }), SERVICE);
+    assert.equal((await call('patient', { tries: 0 })).code, 'ERR_OUT_OF_RANGE');
 });

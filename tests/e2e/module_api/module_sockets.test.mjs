@@ -1,5 +1,6 @@
 // node:net, node:tls, node:dns and cloudflare:sockets. tests/databases has real clients and servers.
 import assert from 'node:assert/strict';
+import { constants } from 'node:crypto';
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import test, { after, before } from 'node:test';
@@ -73,6 +74,32 @@ const CASES = {
         await once(socket, "ready");
         return textOf(socket.end("ready"));
     }`,
+    again: `async ({ port }) => {
+        const socket = new net.Socket(), seen = [];
+        socket.on("data", (chunk) => seen.push(String(chunk)));
+        for (const text of ["one", "three"]) seen.push(await once(socket.connect(port, "127.0.0.1").end(text), "close").then(() => socket.bytesWritten));
+        return seen;
+    }`,
+    afterEnd: `async ({ port }) => {
+        const socket = net.connect(port, "127.0.0.1").resume();
+        await once(socket, "close");
+        return new Promise((done) => socket.write("late", (error) => done(error.code)));
+    }`,
+    reset: `async ({ port }) => {
+        const socket = net.connect(port, "127.0.0.1");
+        await once(socket, "data");
+        return once(socket.resetAndDestroy(), "close");
+    }`,
+    chain: `async (options) => {
+        const socket = tls.connect({ host: "127.0.0.1", ...options });
+        await once(socket, "secureConnect");
+        const leaf = socket.getPeerCertificate(true), root = leaf.issuerCertificate;
+        const facts = [leaf.nistCurve, root.subject.CN, root.issuerCertificate === root, "issuerCertificate" in socket.getPeerCertificate(),
+            socket.getPeerX509Certificate().issuerCertificate.subject, socket.getCertificate().subject.CN, ["::1", "::2"].map((host) => !tls.checkServerIdentity(host, leaf))];
+        try { socket.exportKeyingMaterial(8, "a"); } catch (error) { facts.push(error.message); }
+        socket.destroy();
+        return facts;
+    }`,
     addresses: '(list) => list.map(net.isIP)',
     secure: `async ({ pin, ...options }) => {
         if (pin !== undefined) options.checkServerIdentity = (host, cert) => (cert.subject.CN === pin ? undefined : new Error("not pinned"));
@@ -136,6 +163,12 @@ const servers = [];
 const serve = async (...args) => servers.at(servers.push(await startTcpServer(...args)) - 1);
 const call = (name, args) => callCase(gateway, '/', name, args);
 
+async function deploy(to) {
+    await to.put('namespace', { name: 'default', allowedSockets: ['127.0.0.1:*'] });
+    await to.module('cases', caseModule(CASES), { moduleType: 'javascript' });
+    await to.put('route', { name: 'cases', paths: ['/'], methods: ['POST'], modules: ['cases'] });
+}
+
 before(async () => {
     ca = new TestCa();
     pem = ca.issue(['db.test', '*.db.test', '127.0.0.1']);
@@ -145,9 +178,7 @@ before(async () => {
         echo(new tls.TLSSocket(socket, { isServer: true, allowHalfOpen: true, ...pem }).on('error', () => {}));
     })));
     gateway = await new Gateway({ workers: 1 }).start();
-    await gateway.put('namespace', { name: 'default', allowedSockets: ['127.0.0.1:*'] });
-    await gateway.module('cases', caseModule(CASES), { moduleType: 'javascript' });
-    await gateway.put('route', { name: 'cases', paths: ['/'], methods: ['POST'], modules: ['cases'] });
+    await deploy(gateway);
 });
 after(async () => {
     for (const server of servers) server.stop();
@@ -161,6 +192,14 @@ test('net.Socket has the events and states of Node.js', async () => {
     assert.equal(await call('aborted', plain), 'ABORT_ERR');
     assert.equal(await call('ready', { port: secure.port, ca: ca.cert }), 'ready');
     assert.deepEqual(await call('addresses', ['1.2.3.4', '::1', '::ffff:1.2.3.4', 'fe80::1%eth0', '1.2.3', '01.2.3.4', '1::2::3', 'db']), [4, 6, 6, 6, 0, 0, 0, 0]);
+});
+
+test('a socket connects again after it has closed, and can send a reset', async () => {
+    assert.deepEqual(await call('again', plain), ['one', 3, 'three', 5]);
+    assert.equal(await call('afterEnd', await serve((socket) => socket.resume().end())), 'EPIPE');
+    let failed;
+    assert.deepEqual(await call('reset', await serve((socket) => (failed = once(socket.resume(), 'error'), socket.write('hello')))), [false]);
+    assert.equal((await failed)[0].code, 'ECONNRESET');
 });
 
 test('large and small writes arrive in order', async () => {
@@ -212,6 +251,7 @@ test('TLS verifies the chain and the name before it sends anything', async () =>
     assert.equal(received, 'secret');
     assert.match((await call('secure', { port, rejectUnauthorized: false })).error, /^UNABLE_TO_/);
     assert.equal((await call('secure', { port: (await serve((socket) => socket.end('plain text\n'))).port })).code, 'EPROTO');
+    assert.equal((await call('secure', { port: (await serve((socket) => socket.resume().end())).port })).code, 'ECONNRESET');
 });
 
 test('TLS has ALPN, versions and client certificates', async () => {
@@ -222,6 +262,21 @@ test('TLS has ALPN, versions and client certificates', async () => {
         { ...pem, ca: ca.cert, requestCert: true });
     const { text } = await call('secure', { port: mutual.port, ca: ca.cert, cert: pem.cert, key: pem.key, servername: 'a.db.test', maxVersion: 'TLSv1.2' });
     assert.equal(text, 'a.db.test TLSv1.2 db.test');
+});
+
+test('a TLS socket shows the chain, and secureOptions can forbid a version', async () => {
+    const { port } = await serve(echo, ca.issue(['six.test', '127.0.0.1', '::1']));
+    assert.deepEqual(await call('chain', { port, ca: ca.cert, cert: pem.cert, key: pem.key }),
+        ['P-256', 'test authority', true, false, 'CN=test authority', 'db.test', [true, false], 'TLSSocket.exportKeyingMaterial is not supported in modules']);
+    assert.equal((await call('secure', { port, ca: ca.cert, secureOptions: constants.SSL_OP_NO_TLSv1_3 })).version, 'TLSv1.2');
+});
+
+test('an empty list of CAs trusts nobody', async (t) => {
+    const own = await new Gateway({ workers: 1 }, { env: { SSL_CERT_FILE: `${ca.dir}/ca.pem` } }).start();
+    t.after(() => own.remove());
+    await deploy(own);
+    assert.equal((await callCase(own, '/', 'secure', { port: secure.port })).text, 'secret');
+    assert.match((await callCase(own, '/', 'secure', { port: secure.port, ca: [] })).code, /^UNABLE_TO_/);
 });
 
 test('an upgraded socket does not deliver what came before the handshake', async () => {
