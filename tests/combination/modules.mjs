@@ -168,6 +168,13 @@ export const FILTERS = {
             if (echoed !== id) throw new Error("the result of another request");
             c.response().headers.set("x-echoed", "1");
         }`,
+    // Its requests take turns, and some end during theirs. A turn that is lost would hang the others.
+    httpAgent: `import http from "node:http";
+        const agent = new http.Agent({ maxSockets: 1 });
+        export async function requestModifier() {
+            const call = new Promise((done) => http.get(UPSTREAM + "/health", { agent }, (r) => r.resume().on("close", done)).on("error", done));
+            await (Math.random() < 0.3 ? undefined : call);
+        }`,
     rejectSometimes: `const refuse = (c) => (Math.random() < 0.1 ? c.reject(409, "planned", "planned") : undefined);
         export const requestModifier = refuse, responseModifier = refuse, errorHandler = refuse;`,
     throwSometimes: `const fail = () => { if (Math.random() < 0.1) throw new Error("planned"); };

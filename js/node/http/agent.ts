@@ -1,4 +1,4 @@
-// Agent of node:http. The server owns the connections, so an agent only carries options.
+// Agent of node:http. The server owns the connections, so an agent only carries options. agent_queue.ts applies its limits.
 
 import { builtin, notSupported, type Emitter, type Options } from "../runtime";
 
@@ -18,6 +18,7 @@ export class Agent extends (builtin("events") as new () => Emitter) {
     readonly options: Options;
     readonly keepAlive: boolean;
     maxSockets: unknown;
+    maxTotalSockets: unknown;
     readonly sockets = {};
     readonly freeSockets = {};
     readonly requests = {};
@@ -27,14 +28,14 @@ export class Agent extends (builtin("events") as new () => Emitter) {
         this.options = { ...options };
         this.keepAlive = options?.keepAlive === true;
         this.maxSockets = options?.maxSockets ?? Infinity;
+        this.maxTotalSockets = options?.maxTotalSockets ?? Infinity;
     }
 
     destroy(): void {}
 }
 
 // Throws if the options of a request, or its agent, need control of the connection.
-export function requirePlainConnection(options: Options): void {
-    const agent = (options.agent || {}) as Options;
+export function requirePlainConnection(options: Options, agent: Options): void {
     if (agent.addRequest !== undefined || agent.createConnection !== undefined) throw notSupported("a node:http agent that makes its own connections");
     for (const given of [options, (agent.options ?? {}) as Options]) {
         const name = CONNECTION_OPTIONS.find((option) => given[option] != null) ?? Object.entries(FIXED_OPTIONS).find(([option, value]) => (given[option] ?? value) !== value)?.[0];

@@ -2,6 +2,7 @@
 
 import { abortError, builtin, nodeError, notSupported, streams, type Done, type Listener, type Options, type Signal, type Stream } from "../runtime";
 import { requirePlainConnection } from "./agent";
+import { takeTurn, type Turn } from "./agent_queue";
 import { TOKEN, validateHeaderName, validateHeaderValue } from "./headers";
 import { IncomingMessage } from "./incoming_message";
 import { SocketStandIn } from "./socket_stand_in";
@@ -37,7 +38,7 @@ function originOf(protocol: string, options: Options): URL {
 export class ClientRequest extends streams().Writable {
     readonly method: string;
     readonly host: string;
-    readonly agent: unknown;
+    readonly agent: Options;
     readonly socket = new SocketStandIn((error) => this.destroy(error));
     readonly reusedSocket = false;
     path: string;
@@ -49,19 +50,21 @@ export class ClientRequest extends streams().Writable {
     readonly #controller = new AbortController();
     readonly #chunks: Uint8Array[] = []; // of a body with a known length
     #upload: Stream | undefined; // a body of unknown length
+    #turn: Turn | undefined;
     #isWhole = false; // end() came before any write()
 
     constructor(
         readonly protocol: string,
         args: unknown[],
+        globalAgent: object = {},
     ) {
         super({ autoDestroy: false });
         const options = optionsOf(args);
-        requirePlainConnection(options);
+        this.agent = (options.agent === false ? {} : (options.agent ?? globalAgent)) as Options;
+        requirePlainConnection(options, this.agent);
         const url = originOf(protocol, options);
         this.#origin = url.origin;
         this.host = url.hostname;
-        this.agent = options.agent;
         this.method = String(options.method || "GET").toUpperCase();
         this.path = String(options.path || "/");
         if (!TOKEN.test(this.method)) throw nodeError(TypeError, "ERR_INVALID_HTTP_TOKEN", `Method must be a valid HTTP token ["${this.method}"]`);
@@ -70,7 +73,7 @@ export class ClientRequest extends streams().Writable {
         if (options.auth && !this.hasHeader("authorization")) this.setHeader("Authorization", `Basic ${Buffer.from(String(options.auth)).toString("base64")}`);
         if (typeof args.at(-1) === "function") this.once("response", args.at(-1) as Listener);
         this.socket.on("timeout", () => [this.emit("timeout"), this.res?.emit("timeout")]);
-        this.socket.setTimeout(Number(options.timeout ?? 0));
+        this.socket.setTimeout(Number(options.timeout ?? (this.agent.options as Options | undefined)?.timeout ?? 0));
         if (options.signal) this.#follow(options.signal as Signal);
         process.nextTick(() => this.emit("socket", this.socket));
     }
@@ -160,10 +163,24 @@ export class ClientRequest extends streams().Writable {
         for (const [key, [name, value]] of this.#headers)
             if (!FRAMING.includes(key)) headers.push([name, [value].flat().join(key === "cookie" ? "; " : ", ")]);
         const init = { method: this.method, headers, body, redirect: "manual", rawTarget: this.path, signal: this.#controller.signal };
-        fetch(this.#origin, init as DGateFetchOptions).then(
+        this.#fetchInTurn(init as DGateFetchOptions).then(
             (response) => this.#respond(response),
             (error: Error) => this.destroy(Object.assign(new Error(error.message), { code: CODES.find(([pattern]) => pattern.test(error.message))?.[1] })),
         );
+    }
+
+    #fetchInTurn(init: DGateFetchOptions): Promise<Response> {
+        try {
+            this.#turn = takeTurn(this.agent, this.#origin, (reason) => this.destroy(this.res === null ? reason : undefined));
+        } catch (error) {
+            return Promise.reject(error as Error);
+        }
+        if (this.#turn === undefined) return fetch(this.#origin, init);
+        this.socket.setWaiting(true);
+        return this.#turn.ready.then(() => {
+            this.socket.setWaiting(false);
+            return fetch(this.#origin, init);
+        });
     }
 
     #respond(response: Response): void {
@@ -201,6 +218,7 @@ export class ClientRequest extends streams().Writable {
             res?.destroy(nodeError(Error, "ECONNRESET", "aborted"));
         }
         this.#upload?.destroy();
+        this.#turn?.release();
         done(error ?? (res === null ? nodeError(Error, "ECONNRESET", "socket hang up") : null));
     }
 }

@@ -11,8 +11,8 @@ declare function require(name: string): { METHODS: string[]; STATUS_CODES: Recor
 const { METHODS, STATUS_CODES } = require("unenv/node/internal/http/constants");
 
 function moduleOf(name: string, OwnAgent: new (options?: Options) => Agent): object {
-    const request = (...args: unknown[]) => new ClientRequest(`${name}:`, args);
-    return {
+    const request = (...args: unknown[]): ClientRequest => new ClientRequest(`${name}:`, args, module.globalAgent);
+    const module = {
         Agent: OwnAgent,
         globalAgent: new OwnAgent(),
         request,
@@ -20,6 +20,7 @@ function moduleOf(name: string, OwnAgent: new (options?: Options) => Agent): obj
         createServer: failing(`node:${name}.createServer`),
         Server: failing(`node:${name}.Server`),
     };
+    return module;
 }
 
 class SecureAgent extends Agent {
@@ -29,8 +30,7 @@ class SecureAgent extends Agent {
 
 export const https = moduleOf("https", SecureAgent);
 
-export const http = {
-    ...moduleOf("http", Agent),
+export const http = Object.assign(moduleOf("http", Agent), {
     ClientRequest,
     IncomingMessage,
     OutgoingMessage: failing("node:http.OutgoingMessage"),
@@ -40,4 +40,4 @@ export const http = {
     maxHeaderSize: 16384,
     validateHeaderName,
     validateHeaderValue,
-};
+});

@@ -6,6 +6,7 @@ export class SocketStandIn extends (builtin("events") as new () => Emitter) {
     readonly connecting = false;
     destroyed = false;
     timeout = 0;
+    #isWaiting = false;
     #timer: ReturnType<typeof setTimeout> | undefined;
 
     // abort ends the request.
@@ -23,7 +24,13 @@ export class SocketStandIn extends (builtin("events") as new () => Emitter) {
     // Restarts the idle timeout.
     touch(): void {
         clearTimeout(this.#timer);
-        if (this.timeout > 0 && !this.destroyed) this.#timer = setTimeout(() => this.emit("timeout"), this.timeout);
+        if (this.timeout > 0 && !this.destroyed && !this.#isWaiting) this.#timer = setTimeout(() => this.emit("timeout"), this.timeout);
+    }
+
+    // The idle timeout does not run while the request waits for its turn.
+    setWaiting(isWaiting: boolean): void {
+        this.#isWaiting = isWaiting;
+        this.touch();
     }
 
     release(): void {

@@ -1,12 +1,13 @@
 // The Node.js library of js/node/main.ts, linked to the runtime library.
 
 import { host } from "../host";
+import { startTimer } from "../timers";
 import { bufferOf, bytesOf, nodeError, output } from "./bytes";
 import { findBuiltin, registry } from "./registry";
 
 type Library = typeof import("../../node/main");
 
-const links = () => ({ builtin: findBuiltin, bytesOf, bufferOf, crypto: () => registry.crypto(), host, nodeError, output });
+const links = () => ({ builtin: findBuiltin, bytesOf, bufferOf, crypto: () => registry.crypto(), host, nodeError, output, startTimer });
 export type Links = ReturnType<typeof links>;
 
 // The packages write "util/" to avoid Node.js's own module.

@@ -228,6 +228,21 @@ const CASES = {
         return [await failureOf(responseOf(slow)), await failureOf(responseOf(http.get(given.closed))), await failureOf(text(await responseOf(http.get(given.url + "/cut")))),
             await failureOf(responseOf(http.get(given.url + "/never", { signal: AbortSignal.timeout(5) }))),
             [() => https.get(given.url), () => http.get(given.url, { path: "/a b" }), () => http.get(given.url, { headers: { a: "b\\r\\nc: d" } })].map(codeOf)];`,
+    'an agent limits its requests, and gives them its timeout': `const order = async (options) => {
+            const agent = new http.Agent(options), seen = [];
+            const holder = http.get(given.url + "/never", { agent }).on("error", () => {}), dropped = http.get(given.url, { agent }).on("error", () => {});
+            const queued = responseOf(http.get(given.url, { agent })).then(text).then(() => seen.push("queued"));
+            for (let i = 0; i < 3; i++) await text(await responseOf(http.get(given.url)));
+            seen.push("freed");
+            dropped.destroy(); holder.destroy();
+            await queued;
+            return seen;
+        };
+        const slow = http.get(given.url + "/never", { agent: new http.Agent({ timeout: 5 }) }).on("timeout", () => slow.destroy());
+        return [await failureOf(responseOf(slow)), await order({ maxSockets: 1 }), await order({ maxSockets: 1, maxTotalSockets: 1 })];`,
+    'the global agent counts too': [`const agent = https.globalAgent;
+        https.globalAgent = new https.Agent({ ca: "a" });
+        try { return messageOf(() => https.get("https://127.0.0.1:1")); } finally { https.globalAgent = agent; }`, 'the node:http option ca is not supported in DGate modules'],
     'http options that need the connection fail by name': [`class Tunnel extends http.Agent { createConnection() {} }
         return [{ agent: new Tunnel() }, { agent: new https.Agent({ ca: "a" }) }, { lookup() {} }].map((options) => messageOf(() => http.get(given.url, options)))
             .concat(messageOf(http.createServer), messageOf(os.cpus), messageOf(process.exit)).map((message) => message.replace(" is not supported in DGate modules", ""));`,

@@ -1,0 +1,56 @@
+// An Agent of node:http that several requests share. module_node_library.test.mjs compares it with Node.js.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import http from 'node:http';
+import test, { after, before } from 'node:test';
+import { Gateway, until } from '../lib/gateway.mjs';
+import { callCase, caseModule } from '../lib/tcp_servers.mjs';
+
+const TOP_LEVEL = `import http from "node:http";
+    const agent = new http.Agent({ maxSockets: 2 }), store = new AsyncLocalStorage();
+    const get = (url) => new Promise((done, fail) => http.get(url, { agent }, done).on("error", fail));
+    state.begun = 0;`;
+const CASES = {
+    get: '(url) => store.run(url, async () => (state.begun++, [await textOf(await get(url)), store.getStore()]))',
+    begun: '() => state.begun',
+    unread: 'async (url) => (await get(url)).statusCode',
+};
+
+let gateway, origin;
+const held = []; // the responses to /hold that the test has not ended
+const server = http.createServer((request, response) => {
+    if (request.url.startsWith('/hold')) held.push(() => response.end(request.url));
+    else if (request.url === '/endless') response.write('more');
+    else response.end(request.url);
+});
+const call = (name, path = '', options = {}) => callCase(gateway, '/', name, origin + path, options);
+
+before(async () => {
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    origin = `http://127.0.0.1:${server.address().port}`;
+    gateway = await new Gateway({ workers: 1 }).start();
+    await gateway.module('cases', caseModule(CASES, TOP_LEVEL), { moduleType: 'javascript' });
+    await gateway.put('route', { name: 'cases', paths: ['/'], methods: ['POST'], modules: ['cases'] });
+});
+after(async () => {
+    await gateway?.remove();
+    server.closeAllConnections();
+    server.close();
+});
+
+test('requests beyond maxSockets wait, and continue as themselves', async () => {
+    const paths = [1, 2, 3, 4, 5].map((n) => `/hold${n}`);
+    const results = Promise.all(paths.map((path) => call('get', path)));
+    await until('all have begun', async () => (await call('begun')) === paths.length);
+    for (let left = paths.length; left > 0; left--) {
+        await until('the next has arrived', () => held.length >= Math.min(left, 2));
+        assert.equal(held.length, Math.min(left, 2));
+        held.shift()();
+    }
+    assert.deepEqual(await results, paths.map((path) => [path, origin + path]));
+});
+
+test('a request that ends without reading its response frees its place', async () => {
+    for (let i = 0; i < 5; i++) assert.equal(await call('unread', '/endless'), 200);
+    assert.equal((await call('get', '/last'))[0], '/last');
+});
