@@ -13,8 +13,10 @@ export interface WebSockets {
     // upstream().watchMessages(). relay is the result of the request's previous call, if any.
     watch(handle: number, options: unknown, relay: object | undefined): object;
     // Calls back once the socket has a connection of the host, after the messages that were sent before.
-    // If it closes first, the ID is 0.
+    // If it gets none, the ID is 0.
     whenConnected(socket: object, callback: (handle: number, id: number) => void): void;
+    // Calls back when a module calls close(), while the socket can still send.
+    beforeClose(socket: object, callback: () => void): void;
 }
 
 export let webSockets: () => WebSockets;

@@ -1,6 +1,7 @@
 #include "pubsub/pubsub_hub.h"
 
 #include <assert.h>
+#include <stdlib.h>
 
 #include "base/mem.h"
 #include "io/loop.h"
@@ -35,16 +36,17 @@ struct topic {
     size_t refs; /* subscriptions, jobs and the list of lost topics */
     struct fair_pool_item share;
     uint32_t watch;             /* of the relay, while it has subscriptions */
-    struct ilist subscriptions; /* oldest first */
-    struct ilist_node *cursor;  /* the next subscription of its oldest job; NULL: not begun */
-    struct ilist_node lost;     /* in the hub's list */
+    struct ilist subscriptions; /* oldest first, like the next */
+    struct ilist jobs;
+    struct ilist_node *cursor; /* the next subscription of its oldest job; NULL: not begun */
+    struct ilist_node lost;    /* in the hub's list */
     char name[];
 };
 
 struct subscription {
     struct ilist_node in_topic;
     struct pubsub_subscriber *subscriber;
-    uint64_t since; /* it gets the jobs with a higher number */
+    uint64_t since; /* its own number; it gets the jobs with a higher one */
     struct ilist_node in_subscriber;
     struct topic *topic;
 };
@@ -53,6 +55,7 @@ struct subscription {
 struct job {
     struct fair_pool_item item;
     struct topic *topic;
+    struct ilist_node in_topic;
     uint64_t number;
     struct pubsub_batch batch;
 };
@@ -67,7 +70,7 @@ struct pubsub_hub {
     struct fair_pool backlogs;
     struct ilist lost; /* topics whose subscribers must be disconnected */
     struct loop_task task;
-    uint64_t numbers;   /* of jobs and subscribers */
+    uint64_t numbers;   /* of jobs, subscribers and subscriptions */
     size_t turn_writes; /* subscribers that a turn may serve */
     uint64_t activity;  /* the loop's events and the messages, as of the last turn */
     uint64_t enqueued;
@@ -100,6 +103,7 @@ static struct topic *add_topic(struct pubsub_hub *h, struct str ns, struct str n
     char *at = t->name;
     t->space = space;
     ilist_init(&t->subscriptions);
+    ilist_init(&t->jobs);
     hmap_add(&space->topics, &t->node, str_copy_to(&at, name));
     return t;
 }
@@ -184,7 +188,7 @@ enum err_code pubsub_hub_subscribe(struct pubsub_subscriber *s, struct str ns, s
     if (t->space->open != NULL && t->space->open->topic == t)
         t->space->open = NULL;
     struct subscription *sub = mem_alloc(sizeof(*sub));
-    *sub = (struct subscription){.subscriber = s, .since = h->numbers, .topic = t};
+    *sub = (struct subscription){.subscriber = s, .since = ++h->numbers, .topic = t};
     t->refs++;
     ilist_push(&t->subscriptions, &sub->in_topic);
     ilist_push(&s->subscriptions, &sub->in_subscriber);
@@ -252,6 +256,7 @@ static void disconnect_lost(struct pubsub_hub *h)
 static void finish_job(struct pubsub_hub *h, struct job *j)
 {
     fair_pool_remove(&j->item);
+    ilist_remove(&j->in_topic);
     j->topic->cursor = NULL;
     unref_topic(h, j->topic);
     pubsub_batch_finish(&j->batch);
@@ -285,6 +290,16 @@ static size_t count_for(const struct pubsub_batch *b, uint64_t subscriber)
     return count;
 }
 
+static void deliver(struct pubsub_subscriber *s, struct job *j)
+{
+    struct pubsub_hub *h = s->hub;
+    const size_t count = count_for(&j->batch, s->number);
+    if (s->kind->deliver(s, &j->batch))
+        h->stats.delivered += count;
+    else
+        disconnect(s, PUBSUB_HUB_SLOW);
+}
+
 /* Returns the work done. *writes counts the subscribers of this turn. */
 static size_t deliver_slice(struct pubsub_hub *h, struct job *j, size_t *writes)
 {
@@ -301,11 +316,7 @@ static size_t deliver_slice(struct pubsub_hub *h, struct job *j, size_t *writes)
         work += 1 + j->batch.bytes / BYTES_PER_WRITE;
         t->cursor = t->cursor->next;
         prefetch_next(t);
-        const size_t count = count_for(&j->batch, s->number);
-        if (s->kind->deliver(s, &j->batch))
-            h->stats.delivered += count;
-        else
-            disconnect(s, PUBSUB_HUB_SLOW);
+        deliver(s, j);
     }
     work += 1 + j->batch.bytes / BYTES_PER_BATCH_WORK;
     finish_job(h, j);
@@ -340,6 +351,62 @@ static void on_task(struct loop_task *task)
     loop_schedule(h->options.loop, task);
 }
 
+/* --- the last delivery to one subscriber --- */
+
+struct jobs {
+    VEC_OF(struct job *);
+};
+
+static bool is_owed(const struct subscription *sub, const struct job *j)
+{
+    const struct topic *t = j->topic;
+    if (j->number < sub->since)
+        return false;
+    if (t->cursor == NULL || t->jobs.head.next != &j->in_topic)
+        return true;
+    return t->cursor != &t->subscriptions.head &&
+           container_of(t->cursor, struct subscription, in_topic)->since <= sub->since;
+}
+
+static void add_owed(struct jobs *owed, const struct subscription *sub)
+{
+    const struct ilist *all = &sub->topic->jobs;
+    for (struct ilist_node *n = all->head.prev; n != &all->head; n = n->prev) {
+        struct job *j = container_of(n, struct job, in_topic);
+        if (!is_owed(sub, j))
+            return;
+        vec_push(owed, j); /* NOLINT(bugprone-sizeof-expression): the elements are pointers */
+    }
+}
+
+static int by_number(const void *a, const void *b)
+{
+    const uint64_t x = (*(struct job *const *)a)->number;
+    const uint64_t y = (*(struct job *const *)b)->number;
+    return (x > y) - (x < y);
+}
+
+void pubsub_hub_drain(struct pubsub_subscriber *s, struct str ns)
+{
+    struct jobs owed = {0};
+    bool has_gap = false;
+    if (s->count > 0 && s->hub->relay != NULL)
+        pubsub_relay_catch_up(s->hub->relay, ns);
+    ilist_for_each (n, &s->subscriptions) {
+        const struct subscription *sub = container_of(n, struct subscription, in_subscriber);
+        has_gap |= ilist_linked(&sub->topic->lost);
+        add_owed(&owed, sub);
+    }
+    if (owed.n > 1)
+        qsort((void *)owed.v, owed.n, sizeof(struct job *), by_number);
+    if (has_gap)
+        disconnect(s, PUBSUB_HUB_OVERLOAD);
+    for (size_t i = 0; i < owed.n && s->count > 0; i++)
+        deliver(s, owed.v[i]);
+    pubsub_hub_leave(s);
+    vec_finish(&owed);
+}
+
 /* --- publishing --- */
 
 static void lose(struct pubsub_hub *h, struct topic *t)
@@ -367,6 +434,7 @@ static void enqueue(void *user, struct str ns, struct str topic, const struct pu
         j->topic = t;
         j->number = ++h->numbers;
         t->refs++;
+        ilist_push(&t->jobs, &j->in_topic);
         fair_pool_add(&h->queue, &j->item, ns, 0);
     }
     pubsub_batch_add(&j->batch, m);

@@ -1,8 +1,8 @@
 /* Hub: the topics of one worker, their subscribers, and the queue of messages for them
  * (docs/internals/decisions/0165-publish-and-subscribe.md).
  *
- * Subscribers are called only from the loop, in bounded slices that alternate between namespaces.
- * A subscriber gets the messages of a topic without a gap, or is disconnected. */
+ * Subscribers are called from the loop, in bounded slices that alternate between namespaces, and
+ * from pubsub_hub_drain(). A subscriber gets the messages of a topic without a gap, or is disconnected. */
 #ifndef PUBSUB_PUBSUB_HUB_H
 #define PUBSUB_PUBSUB_HUB_H
 
@@ -81,5 +81,9 @@ void pubsub_hub_unsubscribe(struct pubsub_subscriber *s, struct str ns, struct s
 
 /* Unsubscribes from all topics. */
 void pubsub_hub_leave(struct pubsub_subscriber *s);
+
+/* Like pubsub_hub_leave(), but first delivers the messages that are queued for s. The functions of
+ * s must not free it. */
+void pubsub_hub_drain(struct pubsub_subscriber *s, struct str ns);
 
 #endif

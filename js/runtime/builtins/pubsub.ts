@@ -65,6 +65,7 @@ function openSubscriber(socket: object): Subscriber {
         host.subscriberConnect(handle, subscriber.number, socketHandle, id);
         subscriber.handle = socketHandle;
     });
+    webSockets().beforeClose(socket, () => host.subscriberDrain(subscriber.handle, subscriber.number));
     return subscriber;
 }
 

@@ -67,6 +67,7 @@ export let createSocket: (channel: Channel, url: string | null, protocol: string
 export let channelOf: (socket: WebSocket) => Channel | undefined;
 // Takes the channel of a socket that is returned in a Response.
 export let takeChannel: (socket: WebSocket) => Channel;
+export let beforeClose: (socket: WebSocket, callback: () => void) => void;
 
 export class WebSocket extends EventTarget {
     #channel: Channel | undefined;
@@ -77,6 +78,7 @@ export class WebSocket extends EventTarget {
     #url: string | null = null;
     #protocol = "";
     #handlers: Record<string, Handler | null> | undefined;
+    #beforeClose: (() => void) | undefined;
 
     // As in Node.js and Bun, the second argument may also be { protocols, headers }.
     constructor(url?: unknown, init?: unknown) {
@@ -94,6 +96,7 @@ export class WebSocket extends EventTarget {
     static {
         isWebSocket = (value): value is WebSocket => typeof value === "object" && value !== null && #use in value;
         channelOf = (socket) => socket.#channel;
+        beforeClose = (socket, callback) => void (socket.#beforeClose = callback);
         createSocket = (channel, url, protocol) => {
             const socket = new WebSocket(INSIDE);
             socket.#channel = channel;
@@ -196,6 +199,7 @@ export class WebSocket extends EventTarget {
         if (this.#state >= STATES.CLOSING) return;
         this.#state = STATES.CLOSING;
         this.#hasCalledClose = true;
+        this.#beforeClose?.();
         this.#channel?.close(number === NO_CODE && text !== "" ? NORMAL : number, text);
     }
 

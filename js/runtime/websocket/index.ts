@@ -1,6 +1,6 @@
 // WebSockets as the rest of the runtime library uses them, through websocket_hook.ts.
 
-import { channelOf, createSocket, isWebSocket, takeChannel, type WebSocket } from "../web/websocket";
+import { beforeClose, channelOf, createSocket, isWebSocket, takeChannel, type WebSocket } from "../web/websocket";
 import type { WebSockets } from "../websocket_hook";
 import { Connection } from "./connection";
 import { PairEnd } from "./pair_end";
@@ -38,4 +38,5 @@ export const implementation: WebSockets = {
     },
 
     whenConnected: (socket, callback) => channelOf(socket as WebSocket)?.whenConnected(callback),
+    beforeClose: (socket, callback) => beforeClose(socket as WebSocket, callback),
 };

@@ -10,7 +10,10 @@ function copyOf(data: Bytes): Message {
     return (ArrayBuffer.isView(data) ? new Uint8Array(data.buffer, data.byteOffset, data.byteLength) : new Uint8Array(data)).slice().buffer;
 }
 
-function isMessage(item: Message | Ending): item is Message {
+type Waiter = (handle: number, id: number) => void;
+type Item = Message | Ending | Waiter;
+
+function isMessage(item: Item): item is Message {
     return typeof item === "string" || item instanceof ArrayBuffer;
 }
 
@@ -19,8 +22,8 @@ export class PairEnd implements Channel {
     #connection: Channel | undefined;
     #receiver: Receiver | undefined;
     #deliver: (() => void) | undefined; // in the context of start()
-    #inbox: (Message | Ending)[] = [];
-    #waiters: ((handle: number, id: number) => void)[] | undefined;
+    #inbox: Item[] = [];
+    #waiters: Waiter[] | undefined;
 
     static create(): [PairEnd, PairEnd] {
         const [a, b] = [new PairEnd(), new PairEnd()];
@@ -43,6 +46,7 @@ export class PairEnd implements Channel {
         this.#peer = undefined;
         for (const item of this.#inbox.splice(0))
             if (isMessage(item)) connection.send(item);
+            else if (typeof item === "function") connection.whenConnected(item);
             else connection.close(item.code, item.reason);
         if (peer === undefined) return;
         peer.#peer = undefined;
@@ -57,12 +61,13 @@ export class PairEnd implements Channel {
         this.#deliver = bindCallback(() => {
             for (const item of this.#inbox.splice(0))
                 if (isMessage(item)) receiver.message(item);
+                else if (typeof item === "function") item(0, 0);
                 else receiver.closed(item);
         });
         if (this.#inbox.length > 0) void Promise.resolve().then(this.#deliver);
     }
 
-    #receive(item: Message | Ending): void {
+    #receive(item: Item): void {
         if (this.#inbox.push(item) === 1 && this.#deliver !== undefined) void Promise.resolve().then(this.#deliver);
     }
 
@@ -73,6 +78,9 @@ export class PairEnd implements Channel {
 
     close(code: number, reason: string): void {
         this.#connection?.close(code, reason);
+        // If the other end gets a connection, published messages precede the close frame.
+        const peer = this.#peer;
+        if (peer !== undefined) for (const waiter of this.#waiters?.splice(0) ?? []) peer.#receive(waiter);
         this.#end({ code, reason, wasClean: true });
     }
 
@@ -95,7 +103,7 @@ export class PairEnd implements Channel {
         return this.#connection?.queued() ?? 0;
     }
 
-    whenConnected(callback: (handle: number, id: number) => void): void {
+    whenConnected(callback: Waiter): void {
         if (this.#connection !== undefined) this.#connection.whenConnected(callback);
         else if (this.#peer === undefined) callback(0, 0);
         else (this.#waiters ??= []).push(callback);

@@ -19,6 +19,7 @@ struct socket_subscriber {
     struct websocket_watcher watcher;
     struct script_pending pending;
     struct pubsub_batch held;
+    bool is_drained;
     bool is_disconnected;
     enum pubsub_hub_reason reason;
 };
@@ -162,9 +163,26 @@ static JSValueRef subscriber_set(JSContextRef ctx, JSObjectRef function, JSObjec
     (void)function;
     (void)this;
     struct socket_subscriber *s = find(ctx, argc, argv);
-    if (s != NULL && !s->is_disconnected)
+    if (s != NULL && !s->is_disconnected && !s->is_drained)
         host_pubsub_set_topic(ctx, &s->subscriber, host_argument(ctx, argc, argv, 2),
                               host_flag(ctx, argc, argv, 3), exception);
+    return JSValueMakeUndefined(ctx);
+}
+
+/* subscriberDrain(handle, number): its socket is about to close */
+static JSValueRef subscriber_drain(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
+                                   size_t argc, const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    (void)exception;
+    struct socket_subscriber *s = find(ctx, argc, argv);
+    if (s == NULL)
+        return JSValueMakeUndefined(ctx);
+    s->is_drained = true;
+    pubsub_hub_drain(&s->subscriber, str_of(vm_entry_vm()->entry->realm->ns));
+    if (s->socket == NULL && s->held.n == 0 && !s->is_disconnected)
+        destroy(s);
     return JSValueMakeUndefined(ctx);
 }
 
@@ -172,5 +190,6 @@ const struct host_function host_pubsub_socket_functions[] = {
     {"subscriberOpen", subscriber_open},
     {"subscriberConnect", subscriber_connect},
     {"subscriberSet", subscriber_set},
+    {"subscriberDrain", subscriber_drain},
     {NULL, NULL},
 };

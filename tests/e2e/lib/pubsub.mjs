@@ -20,9 +20,11 @@ export const SOURCE = `import { eventStream, publish, subscribe, unsubscribe } f
             server.addEventListener("message", ({ data }) => {
                 const [verb, topic, text] = data.split(" ");
                 if (verb === "say") publish(topic, text, { except: server });
+                else if (verb === "quit") publish(topic, text), server.close(4000);
                 else (verb === "join" ? subscribe : unsubscribe)(server, topic), server.send("done");
             });
             if (url.searchParams.has("bye")) server.addEventListener("close", () => publish(topics[0], "bye " + server.readyState, { except: server }));
+            if (url.searchParams.has("full")) server.send("sorry"), publish(topics[0], "full"), server.close(4001), publish(topics[0], "late");
             if (url.searchParams.has("early")) publish(topics[0], "early"), await new Promise((done) => setTimeout(done, 5));
             return new Response(null, { status: 101, webSocket: client, headers });
         }

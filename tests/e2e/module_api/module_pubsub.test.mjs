@@ -188,6 +188,16 @@ test('an event stream with an unread clone ends with its request', async () => {
     await closeAll(client);
 });
 
+test('close() follows the messages that were published before it', async () => {
+    const quits = await connect(gateway, '/socket?topic=x');
+    quits.socket.send('quit x last');
+    await until('it is closed', () => quits.ended);
+    const early = await connect(gateway, '/socket?topic=y&full');
+    await until('it is closed', () => early.ended);
+    assert.deepEqual([quits.messages, quits.ended, early.messages, early.ended], [['last'], 4000, ['sorry', 'full'], 4001]);
+    await noSubscribers();
+});
+
 test('a close listener can publish, however the client has left', async () => {
     const [stays, closes, vanishes] = await Promise.all(['', '&bye', '&bye'].map((more) => connect(gateway, `/socket?topic=x${more}`)));
     closes.socket.close();

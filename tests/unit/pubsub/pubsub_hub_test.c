@@ -177,6 +177,39 @@ static void test_full_queue_disconnects_the_flooded_topic(void **state)
     assert_int_equal(neighbor->disconnects, 0);
 }
 
+static void test_drain_delivers_in_order_across_topics_and_workers(void **state)
+{
+    (void)state;
+    struct err e = {0};
+    const struct client *stays = join(0, "a", "t");
+    publish(0, "a", "t", STR("0"));
+    struct client *leaves = join(0, "a", "t");
+    assert_int_equal(pubsub_hub_subscribe(&leaves->subscriber, STR("a"), STR("u"), &e), ERR_OK);
+    publish(0, "a", "t", STR("1"));
+    publish(0, "a", "u", STR("2"));
+    publish(1, "a", "t", STR("3"));
+    pubsub_hub_drain(&leaves->subscriber, STR("a"));
+    publish(0, "a", "t", STR("4"));
+    loop_turn(loop, false);
+    assert_string_equal(leaves->firsts, "123");
+    assert_string_equal(stays->firsts, "0134");
+}
+
+static void test_drain_repeats_nothing_of_a_delivery_in_progress(void **state)
+{
+    (void)state;
+    while (client_count < CROWD)
+        (void)join(0, "a", "t");
+    publish(0, "a", "t", STR("x"));
+    assert_true(deliveries_of_turn() < CROWD);
+    publish(0, "a", "t", STR("y"));
+    for (size_t i = 0; i < CROWD; i++) {
+        pubsub_hub_drain(&clients[i].subscriber, STR("a"));
+        assert_string_equal(clients[i].firsts, "xy");
+    }
+    assert_int_equal(deliveries_of_turn(), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -187,6 +220,10 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_full_queue_disconnects_the_flooded_topic, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(test_drain_delivers_in_order_across_topics_and_workers,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_drain_repeats_nothing_of_a_delivery_in_progress,
+                                        set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
