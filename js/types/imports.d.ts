@@ -444,7 +444,7 @@ declare module "node:crypto" {
     export function createVerify(algorithm: string): Verify;
     export function sign(algorithm: string | null, data: Data, key: Key): Buffer;
     export function verify(algorithm: string | null, data: Data, key: Key, signature: DGateBufferSource): boolean;
-    export const constants: Record<"RSA_PKCS1_PADDING" | "RSA_PKCS1_OAEP_PADDING" | "RSA_PKCS1_PSS_PADDING" | `RSA_PSS_SALTLEN_${"DIGEST" | "MAX_SIGN" | "AUTO"}`, number>;
+    export const constants: Record<"RSA_PKCS1_PADDING" | "RSA_PKCS1_OAEP_PADDING" | "RSA_PKCS1_PSS_PADDING" | `RSA_PSS_SALTLEN_${"DIGEST" | "MAX_SIGN" | "AUTO"}` | `SSL_OP_NO_${"SSLv2" | "SSLv3" | "TLSv1" | "TLSv1_1" | "TLSv1_2" | "TLSv1_3"}`, number>;
     export const subtle: DGateSubtleCrypto;
     export const webcrypto: typeof crypto;
     const all: typeof import("node:crypto");

@@ -10,6 +10,16 @@ import { addLazily, loadNode } from "./library";
 import { registry } from "./registry";
 import { constants, Sign, sign, Verify, verify } from "./signatures";
 
+// For the option secureOptions of node:tls.
+const VERSION_OPTIONS = {
+    SSL_OP_NO_SSLv2: 0,
+    SSL_OP_NO_SSLv3: 0x02000000,
+    SSL_OP_NO_TLSv1: 0x04000000,
+    SSL_OP_NO_TLSv1_1: 0x10000000,
+    SSL_OP_NO_TLSv1_2: 0x08000000,
+    SSL_OP_NO_TLSv1_3: 0x20000000,
+};
+
 const RANDOM_MAX = 65536; // bytes per call of the host
 const INT_MAX = 2 ** 31 - 1;
 const RANDOM_INT_RANGE = 2 ** 48;
@@ -158,7 +168,7 @@ registry.crypto = internals;
 
 export const cryptoModule = {
     // An undefined padding would select the default, so the unsupported ones have their values too.
-    constants: { ...constants, RSA_NO_PADDING: 3, RSA_PKCS1_OAEP_PADDING: 4, RSA_X931_PADDING: 5 },
+    constants: { ...constants, ...VERSION_OPTIONS, RSA_NO_PADDING: 3, RSA_PKCS1_OAEP_PADDING: 4, RSA_X931_PADDING: 5 },
     createCipheriv: cipherMaker(true),
     createDecipheriv: cipherMaker(false),
     createHash: (algorithm: unknown, options?: Params): Hash => new Hash(algorithm, options),

@@ -33,13 +33,21 @@ class Base extends Socket {
         super(background, options);
         if (options.isServer === true) throw codedError("ERR_OPTION_NOT_IMPLEMENTED", "the TLS option isServer is not supported");
         this.servername = options.servername || false;
-        this.#options = options;
+        // connect() names the host, which may differ each time.
+        this.#options = plain == null ? { ...options, host: "" } : options;
         this.#checkName = options.checkServerIdentity === checkServerIdentity ? undefined : (options.checkServerIdentity ?? undefined);
-        this.#settings = tlsSettings(options, this.#checkName !== undefined);
+        this.#settings = tlsSettings(this.#options, this.#checkName !== undefined);
         if (plain === undefined || plain === null) return;
         if (!(plain instanceof Socket) || plain instanceof Base) throw codedError("ERR_INVALID_ARG_TYPE", "TLS runs only over a socket of node:net", TypeError);
         this.connecting = plain.connecting;
         this[TAKE_OVER](plain, () => this.#handshake());
+    }
+
+    override connect(...args: unknown[]): this {
+        super.connect(...args);
+        this.authorized = false;
+        this.authorizationError = this.alpnProtocol = null;
+        return this;
     }
 
     #handshake(): void {

@@ -100,6 +100,14 @@ const CASES = {
         socket.destroy();
         return facts;
     }`,
+    secureAgain: `async ({ port, ca }) => {
+        const socket = tls.connect({ host: "127.0.0.1", port, ca }).resume().end();
+        await once(socket, "close");
+        const first = socket.authorized;
+        const error = await once(socket.connect(port, "localhost"), "secureConnect").catch(({ code }) => code);
+        return [first, error, socket.authorized];
+    }`,
+    versionOptions: `() => Object.entries(process.getBuiltinModule("crypto").constants).filter(([name]) => name.startsWith("SSL_OP_"))`,
     addresses: '(list) => list.map(net.isIP)',
     secure: `async ({ pin, ...options }) => {
         if (pin !== undefined) options.checkServerIdentity = (host, cert) => (cert.subject.CN === pin ? undefined : new Error("not pinned"));
@@ -269,6 +277,15 @@ test('a TLS socket shows the chain, and secureOptions can forbid a version', asy
     assert.deepEqual(await call('chain', { port, ca: ca.cert, cert: pem.cert, key: pem.key }),
         ['P-256', 'test authority', true, false, 'CN=test authority', 'db.test', [true, false], 'TLSSocket.exportKeyingMaterial is not supported in modules']);
     assert.equal((await call('secure', { port, ca: ca.cert, secureOptions: constants.SSL_OP_NO_TLSv1_3 })).version, 'TLSv1.2');
+});
+
+test('crypto.constants has the bits of secureOptions for each version', async () => {
+    const names = ['SSLv2', 'SSLv3', 'TLSv1', 'TLSv1_1', 'TLSv1_2', 'TLSv1_3'].map((version) => `SSL_OP_NO_${version}`);
+    assert.deepEqual(await call('versionOptions'), names.map((name) => [name, constants[name]]));
+});
+
+test('a TLS socket that connects again verifies the new host', async () => {
+    assert.deepEqual(await call('secureAgain', { port: secure.port, ca: ca.cert }), [true, 'ERR_TLS_CERT_ALTNAME_INVALID', false]);
 });
 
 test('an empty list of CAs trusts nobody', async (t) => {
