@@ -665,23 +665,22 @@ static void on_records_task(struct loop_task *t)
     records_destroy(q);
 }
 
-static const char *code_of(int status)
+const char *resolver_error_code(const char *error)
 {
-    switch (status) {
-#define CODE(name)                                                                                 \
-    case ARES_##name:                                                                              \
-        return #name;
-        CODE(ENOTFOUND)
-        CODE(ENODATA)
-        CODE(ETIMEOUT)
-        CODE(EREFUSED)
-        CODE(ECONNREFUSED)
-        CODE(EBADNAME)
-        CODE(EBADRESP)
-#undef CODE
-    default:
-        return "ESERVFAIL";
+    static const struct {
+        int status;
+        const char *code;
+    } codes[] = {
+        {ARES_ENOTFOUND, "ENOTFOUND"},       {ARES_ENODATA, "ENODATA"},
+        {ARES_ETIMEOUT, "ETIMEOUT"},         {ARES_EREFUSED, "EREFUSED"},
+        {ARES_ECONNREFUSED, "ECONNREFUSED"}, {ARES_EBADNAME, "EBADNAME"},
+        {ARES_EBADRESP, "EBADRESP"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(codes); i++) {
+        if (strcmp(error, ares_strerror(codes[i].status)) == 0)
+            return codes[i].code;
     }
+    return error == resolver_busy ? "EBUSY" : "ESERVFAIL";
 }
 
 /* NOLINTNEXTLINE(readability-non-const-parameter): the signature of ares_callback */
@@ -703,7 +702,6 @@ static void on_records_answer(void *arg, int status, int timeouts, unsigned char
         q->result.status = RESOLVER_RECORDS_FAILED;
     /* Also for NONE, where it tells a missing name from missing records. */
     q->result.error = status != ARES_SUCCESS ? ares_strerror(status) : NULL;
-    q->result.code = status != ARES_SUCCESS ? code_of(status) : NULL;
     loop_schedule(q->resolver->loop, &q->task);
 }
 

@@ -43,6 +43,9 @@ struct resolver_answer {
 /* The error of a query whose tenant has too many names pending. Compare the pointer. */
 extern const char resolver_busy[];
 
+/* Returns the name that c-ares and Node.js have for the error of a query, such as "ETIMEOUT". */
+const char *resolver_error_code(const char *error);
+
 /* A pending query, embedded in the caller's object. */
 struct resolver_query {
     struct ilist_node node; /* private */
@@ -94,7 +97,6 @@ struct resolver_records_result {
     enum resolver_records_status status;
     struct str message; /* ANSWERED: the DNS response, for codec/dns_*.h */
     const char *error;  /* NONE and FAILED: the reason */
-    const char *code;   /* and its name in c-ares and Node.js, such as "ETIMEOUT" */
 };
 
 struct resolver_records;

@@ -18,6 +18,8 @@ interface Address {
 
 type Options = { family?: number | string; all?: boolean; hints?: number; order?: string; verbatim?: boolean } | number | undefined;
 type Start = (name: unknown, more?: never) => Promise<unknown>;
+type ErrorOf = (code: string, why: string) => Error;
+type Watch = (found: Promise<unknown[]>, errorOf: ErrorOf) => Promise<unknown[]>;
 type Callback = (error: unknown, ...results: unknown[]) => void;
 
 const UNSUPPORTED = [
@@ -45,17 +47,23 @@ const waitIn = (background: Background): Wait => (start, errorOf) =>
         removeWaiting(handle, ticket);
     });
 
-function query(background: Background, name: string): Promise<string> {
-    const errorOf = (code: string, why: string): Error => Object.assign(codedError(code, `getaddrinfo ${code} ${name}: ${why}`), { syscall: "getaddrinfo", hostname: name });
-    return waitIn(background)((handle, ticket) => host.lookup(handle, ticket, name), (why, isDenied) => errorOf(isDenied ? "EACCES" : "ENOTFOUND", why));
-}
+const queryError = (syscall: string, name: string, code: string, why: string): Error =>
+    Object.assign(codedError(code, `${syscall} ${code} ${name}: ${why}`), { syscall, hostname: name });
 
-function addressesOf(background: Background, name: string, family: number, codeIfNone = "ENOTFOUND"): Promise<Address[]> {
+// getaddrinfo only tells a missing name from a temporary failure.
+const lookupCode = (code: string): string => (["ENOTFOUND", "ENODATA", "EBADNAME"].includes(code) ? "ENOTFOUND" : "EAI_AGAIN");
+
+function addressesOf(background: Background, name: string, family: number, syscall = "getaddrinfo"): Promise<Address[]> {
     if (isIP(name) !== 0) return Promise.resolve([{ address: name, family: isIP(name) }]);
-    return query(background, name).then((text) => {
+    const errorOf = (code: string, why: string): Error => queryError(syscall, name, syscall === "getaddrinfo" ? lookupCode(code) : code, why);
+    const fail = (text: string, isDenied: boolean): Error => {
+        const space = text.indexOf(" ");
+        return isDenied ? queryError(syscall, name, "EACCES", text) : errorOf(text.slice(0, space), text.slice(space + 1));
+    };
+    return waitIn(background)((handle, ticket) => host.lookup(handle, ticket, name), fail).then((text) => {
         const all = text.trim().split(" ").map((address) => ({ address, family: isIP(address) }));
         const found = all.filter((a) => family === 0 || a.family === family);
-        if (found.length === 0) throw codedError(codeIfNone, `getaddrinfo ${codeIfNone} ${name}: it has no IPv${family} address`);
+        if (found.length === 0) throw errorOf("ENODATA", `it has no IPv${family} address`);
         return found;
     });
 }
@@ -63,11 +71,15 @@ function addressesOf(background: Background, name: string, family: number, codeI
 const unsupportedFunctions = () => Object.fromEntries(UNSUPPORTED.map((name) => [name, () => unsupported(name)]));
 
 // The functions that dns and a Resolver share. watch sees each lookup.
-function resolveFunctions(background: Background, watch = (found: Promise<unknown[]>) => found) {
+function resolveFunctions(background: Background, watch: Watch = (found) => found) {
     const resolve = (name: unknown, type = "A"): Promise<unknown[]> => {
-        if (type === "SRV" || type === "TXT") return watch(loadNode<typeof import("../../node/dns_records")>("dnsRecords").resolveRecords(waitIn(background), String(name), type));
-        if (type !== "A" && type !== "AAAA") unsupported(`resolve() of ${type} records`);
-        return watch(addressesOf(background, String(name), type === "A" ? 4 : 6, "ENODATA").then((all) => all.map((a) => a.address)));
+        if (!["A", "AAAA", "SRV", "TXT"].includes(type)) unsupported(`resolve() of ${type} records`);
+        const syscall = `query${type.charAt(0)}${type.slice(1).toLowerCase()}`;
+        const found =
+            type === "SRV" || type === "TXT"
+                ? loadNode<typeof import("../../node/dns_records")>("dnsRecords").resolveRecords(waitIn(background), String(name), type)
+                : addressesOf(background, String(name), type === "A" ? 4 : 6, syscall).then((all) => all.map((a) => a.address));
+        return watch(found, (code, why) => queryError(syscall, String(name), code, why));
     };
     const of = (type: string) => (name: unknown, options?: { ttl?: boolean }) => (options?.ttl ? unsupported("resolve4() or resolve6() with ttl") : resolve(name, type));
     return { resolve, resolve4: of("A"), resolve6: of("AAAA"), resolveSrv: of("SRV"), resolveTxt: of("TXT") };
@@ -83,30 +95,31 @@ function patienceOf({ timeout = -1, tries = 4 }: { timeout?: number; tries?: num
 // adapt gives a function the style of node:dns or of node:dns/promises.
 function resolverClass(background: Background, adapt: (start: Start) => unknown) {
     return class Resolver {
-        readonly #pending = new Set<(error: Error) => void>();
+        readonly #pending = new Set<() => void>();
         readonly #patience: number;
 
         constructor(options?: object) {
             this.#patience = patienceOf(options ?? {});
             Object.assign(this, unsupportedFunctions());
-            for (const [name, start] of Object.entries(resolveFunctions(background, (found) => this.#watch(found)))) Object.assign(this, { [name]: adapt(start) });
+            for (const [name, start] of Object.entries(resolveFunctions(background, (found, errorOf) => this.#watch(found, errorOf)))) Object.assign(this, { [name]: adapt(start) });
         }
 
-        #watch(found: Promise<unknown[]>): Promise<unknown[]> {
+        #watch(found: Promise<unknown[]>, errorOf: ErrorOf): Promise<unknown[]> {
             return new Promise((resolve, reject) => {
-                const expire = (): void => reject(codedError("ETIMEOUT", `the DNS query has no response after ${this.#patience} ms`));
+                const expire = (): void => reject(errorOf("ETIMEOUT", `no response after ${this.#patience} ms`));
+                const cancel = (): void => reject(errorOf("ECANCELLED", "the query was cancelled"));
                 let timer: Timer | undefined;
-                this.#pending.add(reject);
+                this.#pending.add(cancel);
                 void found.then(resolve, reject).then(() => {
                     timer?.stop();
-                    this.#pending.delete(reject);
+                    this.#pending.delete(cancel);
                 });
                 if (this.#patience < Infinity) timer = callIn(background.state(), () => startTimer(expire, this.#patience));
             });
         }
 
         cancel(): void {
-            for (const reject of this.#pending) reject(codedError("ECANCELLED", "the DNS query was cancelled"));
+            for (const cancel of this.#pending) cancel();
         }
     };
 }

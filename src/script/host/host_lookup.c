@@ -12,6 +12,8 @@
 #include "script/script_program.h"
 #include "script/script_vm.h"
 
+enum { ERROR_SIZE = 128 };
+
 struct host_lookup {
     struct script_pending pending;
     struct script_run *run;
@@ -42,6 +44,13 @@ static JSValueRef addresses_of(JSContextRef ctx, const struct resolver_answer *a
     return jsvalue_text(ctx, (struct str){text, len});
 }
 
+static JSValueRef failure_of(JSContextRef ctx, const char *error)
+{
+    char text[ERROR_SIZE];
+    (void)snprintf(text, sizeof(text), "%s %s", resolver_error_code(error), error);
+    return jsvalue_text(ctx, str_of(text));
+}
+
 static void on_resolved(struct resolver_query *q, const struct resolver_answer *answer,
                         const char *error)
 {
@@ -52,11 +61,11 @@ static void on_resolved(struct resolver_query *q, const struct resolver_answer *
     ilist_remove(&l->pending.node);
     free(l);
     script_run_settle(r, ticket, answer != NULL ? SCRIPT_RUN_RESOLVE : SCRIPT_RUN_REJECT,
-                      answer != NULL ? addresses_of(ctx, answer)
-                                     : jsvalue_text(ctx, str_of(error)));
+                      answer != NULL ? addresses_of(ctx, answer) : failure_of(ctx, error));
 }
 
-/* lookup(handle, ticket, name): the addresses, or undefined: then the ticket is settled */
+/* lookup(handle, ticket, name): the addresses, or undefined: then the ticket is settled, or
+ * fails with "CODE reason" */
 static JSValueRef lookup(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                          const JSValueRef argv[], JSValueRef *exception)
 {

@@ -81,7 +81,8 @@ static void on_done(void *user, const struct resolver_records_result *result)
     if (result->status == RESOLVER_RECORDS_ANSWERED)
         records = l->is_srv ? services_of(result->message) : dns_answer_texts(result->message);
     else
-        (void)snprintf(error, sizeof(error), "%s %s", result->code, result->error);
+        (void)snprintf(error, sizeof(error), "%s %s", resolver_error_code(result->error),
+                       result->error);
     destroy(l);
     struct buf text;
     buf_init(&text, RESULT_MAX);

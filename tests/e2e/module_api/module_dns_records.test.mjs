@@ -13,6 +13,7 @@ const CASES = {
     many: `async () => [...new Set(await Promise.all(Array.from({ length: 140 }, () => dns.promises.resolveSrv("_db._tcp.shop.test").then(() => "ok", (error) => error.code))))]`,
     family: 'async (options) => textOf(net.connect({ host: "db.shop.test", ...options }).end("ping"))',
     patient: '(options) => new dns.promises.Resolver(options).resolveSrv("_db._tcp.shop.test")',
+    failures: `(name) => Promise.all(["lookup", "resolve4", "resolve6"].map((f) => dns.promises[f](name).catch(({ syscall, code }) => syscall + " " + code)))`,
     options: `async () => [
         (await dns.promises.lookup("localhost", { all: true, order: "ipv6first" })).map(({ family }) => family),
         ...[() => dns.promises.resolve4("localhost", { ttl: true }), () => dns.promises.lookup("localhost", 5)].map((f) => { try { f(); } catch (error) { return error.code; } }),
@@ -72,12 +73,25 @@ test('the option family chooses among the addresses of a name', async (t) => {
     assert.equal((await call('resolve', ['db.shop.test', 'AAAA'])).code, 'ENODATA');
 });
 
+test('a failing DNS server is not taken for a missing name', async (t) => {
+    assert.deepEqual(await call('failures', 'none.shop.test'), ['getaddrinfo ENOTFOUND', 'queryA ENOTFOUND', 'queryAaaa ENOTFOUND']);
+    const failing = createSocket('udp4').on('message', (query, { port, address }) => {
+        query.writeUInt16BE(0x8182, 2); // a response with SERVFAIL
+        failing.send(query, port, address);
+    });
+    await once(failing.bind(0, '127.0.0.1'), 'listening');
+    const own = await startWith(`127.0.0.1:${failing.address().port}`);
+    t.after(() => (failing.close(), own.remove()));
+    // The code depends on the version of c-ares.
+    assert.match(String(await callCase(own, '/', 'failures', 'db.shop.test')), /^getaddrinfo EAI_AGAIN,queryA (ESERVFAIL|ECONNREFUSED),queryAaaa \1$/);
+});
+
 test('a Resolver gives up after its timeout for each try', async (t) => {
     const mute = createSocket('udp4');
     await once(mute.bind(0, '127.0.0.1'), 'listening');
     const own = await startWith(`127.0.0.1:${mute.address().port}`);
     t.after(() => (mute.close(), own.remove()));
-    assert.deepEqual(await callCase(own, '/', 'patient', { timeout: 10, tries: 2 }), { code: 'ETIMEOUT', message: 'the DNS query has no response after 20 ms' });
+    assert.deepEqual(await callCase(own, '/', 'patient', { timeout: 10, tries: 2 }), { code: 'ETIMEOUT', message: 'querySrv ETIMEOUT _db._tcp.shop.test: no response after 20 ms' });
     assert.deepEqual(await call('patient', { timeout: 60000 }), SERVICE);
     assert.equal((await call('patient', { tries: 0 })).code, 'ERR_OUT_OF_RANGE');
 });
