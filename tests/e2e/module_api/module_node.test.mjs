@@ -71,6 +71,10 @@ const CASES = {
         return [x.lastIndexOf("ab", "utf8"), x.indexOf("YWI", 1, "base64url"), x.includes("6361", "hex"), x.includes(""), x.indexOf("ab", 1.5), x.copy(y, 0, 1, NaN), x.copy(y, 0, 5, NaN), x.indexOf("", 9), x.lastIndexOf(""),
             x.copy(y, 1.5, "1", 3.5), y.utf8Write("é", 4), y.latin1Slice(1, 6), y.hexSlice(), String(y.readBigUint64BE()),
             [...Buffer.copyBytesFrom(new Uint16Array([1, 2, 3]), 1, 1)], x.constructor.name];`,
+    'searches in UTF-16 count bytes': `
+        const x = Buffer.from("abcab", "utf16le"), odd = Buffer.from("6100006100610000", "hex");
+        return [[undefined, 0, 1, 3, 6, 8, 99, -1, -5, -99].map((at) => [x.indexOf("ab", at, "utf16le"), x.lastIndexOf("ab", at, "ucs2")]),
+            odd.indexOf("a", 2, "utf16le"), odd.lastIndexOf("a", "utf16le"), x.subarray(0, 9).includes("z", "utf16le"), x.indexOf("zz", 1, "hex")];`,
     'a timer is the receiver of its callback': `
         return new Promise((done) => { const timer = setInterval(function () { clearInterval(timer); done(this === timer); }, 1); });`,
     'an unhandled error event keeps its value': `
