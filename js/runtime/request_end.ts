@@ -3,7 +3,7 @@
 
 import { settled } from "./budget";
 import { snapshotFacts } from "./connection_facts";
-import { currentRequest, type RequestState } from "./current";
+import { currentContext, currentRequest, type RequestState } from "./current";
 import { host } from "./host";
 import { domException } from "./web/dom_exception";
 import type { Request, Signal } from "./web/request";
@@ -69,6 +69,12 @@ export function keepUntilSettled(handle: number, promise: Promise<unknown>): voi
     const release = () => host.keep(handle, -1);
     host.keep(handle, 1);
     settled(promise, release, release);
+}
+
+// The end of a request does not cancel the fetch of a background timer, which may first have to wait.
+export function keepForFetch(promise: Promise<unknown>): void {
+    const { request, keepsFetches } = currentContext();
+    if (keepsFetches === true && !request.isEnded) keepUntilSettled(request.handle, promise);
 }
 
 // The client of the current request has disconnected. The host still has the exchange.

@@ -25,6 +25,13 @@ export function startTimer(callback: () => void, ms: unknown, abort?: (reason: E
     return timer;
 }
 
+// A timer that never fires, even on a fake clock. abort is called if the request ends before it is stopped.
+export function startLease(abort: (reason: Error) => void): Timer {
+    const timer = Object.assign(new Timer("setTimeout", () => undefined, 0, false, []), { delay: Infinity, abort });
+    timer.startInRequest();
+    return timer;
+}
+
 // Resolves after ms. Rejects with an AbortError if the request ends first.
 export function sleep(ms: number): Promise<void> {
     if (isLate()) return lateResult();

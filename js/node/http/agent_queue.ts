@@ -3,7 +3,7 @@
 import { links, type Options } from "../runtime";
 
 export interface Turn {
-    readonly ready: Promise<void>;
+    readonly ready: Promise<void>; // also resolves at release()
     release(): void; // idempotent
 }
 
@@ -18,8 +18,6 @@ interface Line {
     readonly waiting: Set<Place>;
 }
 
-const FOREVER = Infinity;
-
 const limitOf = (value: unknown): number => (Number(value) > 0 ? Number(value) : Infinity);
 
 class Queue {
@@ -32,11 +30,12 @@ class Queue {
     take(origin: string, abort: (reason: Error) => void): Turn {
         let start!: () => void;
         const ready = new Promise<void>((resolve) => (start = resolve));
-        const lease = links.startTimer(() => undefined, FOREVER, (reason) => [release(), abort(reason)]);
+        const lease = links.startLease((reason) => [release(), abort(reason)]);
         const place = { start, isAlive: () => links.host.alive(lease.handle) };
         const line = this.#lines.get(origin) ?? { active: new Set(), waiting: new Set() };
         const release = (): void => {
             lease.stop();
+            start();
             line.waiting.delete(place);
             if (line.active.delete(place)) this.#active--;
             this.#advance();

@@ -1,6 +1,6 @@
 // ClientRequest of node:http: a Writable that becomes one fetch().
 
-import { abortError, builtin, nodeError, notSupported, streams, type Done, type Listener, type Options, type Signal, type Stream } from "../runtime";
+import { abortError, builtin, links, nodeError, notSupported, streams, type Done, type Listener, type Options, type Signal, type Stream } from "../runtime";
 import { requirePlainConnection } from "./agent";
 import { takeTurn, type Turn } from "./agent_queue";
 import { TOKEN, validateHeaderName, validateHeaderValue } from "./headers";
@@ -177,10 +177,13 @@ export class ClientRequest extends streams().Writable {
         }
         if (this.#turn === undefined) return fetch(this.#origin, init);
         this.socket.setWaiting(true);
-        return this.#turn.ready.then(() => {
+        const response = this.#turn.ready.then(() => {
+            if (this.destroyed) throw new Error("the request was destroyed");
             this.socket.setWaiting(false);
             return fetch(this.#origin, init);
         });
+        links.keepForFetch(response);
+        return response;
     }
 
     #respond(response: Response): void {

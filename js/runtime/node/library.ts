@@ -1,13 +1,14 @@
 // The Node.js library of js/node/main.ts, linked to the runtime library.
 
 import { host } from "../host";
-import { startTimer } from "../timers";
+import { keepForFetch } from "../request_end";
+import { startLease } from "../timers";
 import { bufferOf, bytesOf, nodeError, output } from "./bytes";
 import { findBuiltin, registry } from "./registry";
 
 type Library = typeof import("../../node/main");
 
-const links = () => ({ builtin: findBuiltin, bytesOf, bufferOf, crypto: () => registry.crypto(), host, nodeError, output, startTimer });
+const links = () => ({ builtin: findBuiltin, bytesOf, bufferOf, crypto: () => registry.crypto(), host, keepForFetch, nodeError, output, startLease });
 export type Links = ReturnType<typeof links>;
 
 // The packages write "util/" to avoid Node.js's own module.

@@ -72,6 +72,7 @@ export type WireAnswer = { status: number; headers: Fields; body: WireBody; webS
 function encodeAnswer(answer: Answer): WireAnswer {
     if (typeof answer === "number") return { status: answer, headers: [], body: { text: "" } };
     if (typeof answer === "string") return { status: 200, headers: [["Content-Type", "text/plain"]], body: { text: answer } };
+    if (answer instanceof Response) throw new TypeError("a fake responds with { status, headers, body, json }, a string or a status, not with a Response");
     const init = answer ?? {};
     if (init.fail !== undefined) {
         if (!FAILURES.includes(init.fail))

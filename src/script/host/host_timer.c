@@ -1,3 +1,4 @@
+#include <math.h>
 #include <stdlib.h>
 
 #include "base/mem.h"
@@ -68,7 +69,7 @@ static bool is_busy(struct script_pending *p, uint64_t deadline_ms)
 static const struct script_pending_kind kind = {.drop = drop, .is_busy = is_busy};
 
 /* timerStart(handle, ticket, ms, repeat, isAwaited, isOptional). An optional timer gets only half of
- * a background's limit, and returns false beyond that. */
+ * a background's limit, and returns false beyond that. With infinite ms, it never fires. */
 static JSValueRef start(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                         const JSValueRef argv[], JSValueRef *exception)
 {
@@ -88,7 +89,9 @@ static JSValueRef start(JSContextRef ctx, JSObjectRef function, JSObjectRef this
         return jsvalue_throw(ctx, exception, "%s may have at most %u active timers (limit timers)",
                              r->is_background ? "the background of a module" : "a request", max);
     }
-    const uint64_t ms = (uint64_t)host_number(ctx, argc, argv, 2);
+    const double delay = host_number(ctx, argc, argv, 2);
+    const bool fires = isfinite(delay);
+    const uint64_t ms = fires ? (uint64_t)delay : 0;
     struct host_timer *t = mem_alloc(sizeof(*t));
     t->pending.kind = &kind;
     t->pending.is_unawaited = !host_flag(ctx, argc, argv, 4);
@@ -97,9 +100,9 @@ static JSValueRef start(JSContextRef ctx, JSObjectRef function, JSObjectRef this
     t->interval_ms = host_flag(ctx, argc, argv, 3) ? ms : 0;
     timeout_init(&t->timeout, r->vm->loop, on_timeout);
     t->alarm.fire = on_alarm;
-    if (r->vm->clock.stopped)
+    if (fires && r->vm->clock.stopped)
         script_clock_add(&r->vm->clock, &t->alarm, (double)ms);
-    else
+    else if (fires)
         timeout_set_from_now(&t->timeout, ms);
     ilist_push_front(&r->pending, &t->pending.node);
     r->timer_count++;

@@ -13,12 +13,17 @@ const TOP_LEVEL = `import http from "node:http";
 const CASES = {
     get: '(url) => store.run(url, async () => (state.begun++, [await textOf(await get(url)), store.getStore()]))',
     begun: '() => state.begun',
+    batch: `(url) => new Promise((done) => setTimeout(() => {
+        for (let i = 0; i < 4; i++) get(url).then((response) => response.resume(), () => undefined);
+        setTimeout(() => done(true));
+    }))`,
     unread: 'async (url) => (await get(url)).statusCode',
 };
 
 let gateway, origin;
 const held = []; // the responses to /hold that the test has not ended
 const server = http.createServer((request, response) => {
+    if (request.url === '/hold-body') response.write('first');
     if (request.url.startsWith('/hold')) held.push(() => response.end(request.url));
     else if (request.url === '/endless') response.write('more');
     else response.end(request.url);
@@ -29,7 +34,7 @@ before(async () => {
     await once(server.listen(0, '127.0.0.1'), 'listening');
     origin = `http://127.0.0.1:${server.address().port}`;
     gateway = await new Gateway({ workers: 1 }).start();
-    await gateway.module('cases', caseModule(CASES, TOP_LEVEL), { moduleType: 'javascript' });
+    await gateway.module('cases', caseModule(CASES, TOP_LEVEL), { moduleType: 'javascript', background: true });
     await gateway.put('route', { name: 'cases', paths: ['/'], methods: ['POST'], modules: ['cases'] });
 });
 after(async () => {
@@ -48,6 +53,15 @@ test('requests beyond maxSockets wait, and continue as themselves', async () => 
         held.shift()();
     }
     assert.deepEqual(await results, paths.map((path) => [path, origin + path]));
+});
+
+test("the waiting requests of a background timer outlive the timer's request", async () => {
+    assert.equal(await call('batch', '/hold-body'), true);
+    for (let pair = 0; pair < 2; pair++) {
+        await until('two have arrived', () => held.length >= 2);
+        await call('begun'); // the gateway reads their headers meanwhile
+        for (const end of held.splice(0)) end();
+    }
 });
 
 test('a request that ends without reading its response frees its place', async () => {

@@ -686,6 +686,26 @@ test('limits hold with fake timers', async () => {
         assert.match(found[name].block, /longer than 3000 ms \(limits\.module_wall_ms\)/);
 });
 
+test('a request of a limited HTTP agent does not move the fake clock', async () => {
+    const source = `import { expect, fakeFetch, it, runAllTimers, useFakeTimers } from "dgate/test";
+    import http from "node:http";
+    it("waits for a response", async () => {
+        useFakeTimers({ now: 0 });
+        fakeFetch(() => new Promise(() => undefined));
+        const request = http.get("http://a.example/", { agent: new http.Agent({ maxSockets: 1 }) }).on("error", () => undefined);
+        await runAllTimers();
+        request.destroy();
+        expect(Date.now()).toBe(0);
+    });
+    it("gives a Response", async () => {
+        fakeFetch(() => new Response("a") as any);
+        await fetch("http://a.example/");
+    });`;
+    const { stdout } = await runIn({ 'a.test.ts': source }, 'test');
+    assert.deepEqual(names(results(stdout), true), ['waits for a response'], stdout);
+    assert.match(stdout, /not with a Response/);
+});
+
 test('fake timers refuse what makes no sense', async () => {
     const source = `import { advanceTimersByTime, beforeAll, describe, expect, it, runAllTimers, setSystemTime, useFakeTimers } from "dgate/test";
     let loading = "";
