@@ -71,7 +71,7 @@ export function keepUntilSettled(handle: number, promise: Promise<unknown>): voi
     settled(promise, release, release);
 }
 
-// The end of a request does not cancel the fetch of a background timer, which may first have to wait.
+// The end of a request does not cancel the fetch of a background timer, nor its waits for a turn or for the body.
 export function keepForFetch(promise: Promise<unknown>): void {
     const { request, keepsFetches } = currentContext();
     if (keepsFetches === true && !request.isEnded) keepUntilSettled(request.handle, promise);

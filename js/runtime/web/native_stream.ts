@@ -2,6 +2,7 @@
 
 import { nextTicket, putWaiting, requireOwner } from "../current";
 import { host, type Side } from "../host";
+import { keepForFetch } from "../request_end";
 import { BodyOrigin, origins } from "./body_origin";
 import { byteStream, isDisturbed, isStream, type Stream } from "./streams";
 
@@ -57,7 +58,7 @@ export class NativeStream {
     }
 
     #next(isPeek: boolean): Promise<number | ArrayBuffer | undefined> {
-        return new Promise((resolve, reject) => {
+        const piece = new Promise<number | ArrayBuffer | undefined>((resolve, reject) => {
             if (this.#hasFailed) throw this.#failed;
             requireOwner(this.handle, "the body");
             const ticket = nextTicket();
@@ -79,6 +80,8 @@ export class NativeStream {
                 abort: (reason) => this.fail(reason),
             });
         });
+        if (this.side === undefined) keepForFetch(piece);
+        return piece;
     }
 
     protected readNow(ticket: number, isPeek: boolean): ReturnType<typeof host.streamRead> {

@@ -5,6 +5,7 @@ import { resume } from "../async_context";
 import { joinBytes } from "../bytes";
 import { currentContext, isCurrent, nextTicket, putWaiting, requireCurrent } from "../current";
 import { host, Num } from "../host";
+import { keepForFetch } from "../request_end";
 import type { BodyOrigin } from "./body_origin";
 import type { Source } from "./pump";
 import type { Whole } from "./whole_stream";
@@ -37,15 +38,17 @@ function add(origin: BodyOrigin, id: number, chunk: Uint8Array | number | null):
         }
     });
     const end = (): undefined => (origin.waiting = undefined);
-    if (isWaiting) origin.waiting = granted.then(end, end);
+    if (isWaiting) keepForFetch((origin.waiting = granted.then(end, end)));
     return granted;
 }
 
 // Resolves when the heap has room for the values of a JSON body (src/script/script_values.h).
 export function roomFor(handle: number, ticket: number): Promise<void> {
-    return new Promise((resolve, reject) => {
+    const room = new Promise<void>((resolve, reject) => {
         putWaiting(handle, ticket, { settle: () => resolve(), fail: (text) => reject(new TypeError(text)), abort: reject });
     });
+    keepForFetch(room);
+    return room;
 }
 
 // Returns JSON that no collector has read, once it may be parsed.

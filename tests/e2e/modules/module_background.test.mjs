@@ -39,6 +39,11 @@ const CASES = {
     fired: '() => fired',
     post: '({ url, ms }) => void setTimeout(() => fetch(url), ms)',
     postNow: '({ url }) => new Promise((done) => setTimeout(() => done(void fetch(url).then(() => fired.push("posted")))))',
+    readNow: `({ url, how }) => new Promise((done) => setTimeout(async () => {
+        const response = await fetch(url);
+        done();
+        fired.push(await (how === "text" ? response.text() : textOf(response.body)).then((text) => how + text.length, String));
+    }))`,
     forget: '() => { for (let i = 0; i < 90; i++) setTimeout(() => {}, 1e6); return "ok"; }',
     loop: '() => void setInterval(() => { for (;;); }, 200)',
     // Sends a line, and never gets its result.
@@ -103,6 +108,19 @@ test('a fetch of a timer is not cancelled by the end of its request', async () =
     await call('timers', 'postNow', { url: urlOf('/now') });
     (await until('the fetch', () => calls.pop())).response.end();
     await until('its result', async () => (await call('timers', 'fired')).includes('posted'));
+});
+
+test('a body that a timer is reading is not cancelled by the end of its request', async () => {
+    for (const how of ['text', 'stream']) {
+        const ended = call('timers', 'readNow', { url: urlOf('/body'), how });
+        const { response } = await until('the fetch', () => calls.pop());
+        response.write('a');
+        await ended;
+        response.write('b'.repeat(100000));
+        const before = (await call('timers', 'fired')).length;
+        response.end('c');
+        assert.equal(await until('its result', async () => (await call('timers', 'fired'))[before]), `${how}100002`);
+    }
 });
 
 test('an endless loop in a timer ends the background, and the module starts over', async () => {
