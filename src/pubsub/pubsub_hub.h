@@ -2,7 +2,8 @@
  * (docs/internals/decisions/0165-publish-and-subscribe.md).
  *
  * Subscribers are called from the loop, in bounded slices that alternate between namespaces, and
- * from pubsub_hub_drain(). A subscriber gets the messages of a topic without a gap, or is disconnected. */
+ * from pubsub_hub_drain(). A subscriber gets the messages of a topic without a gap, or is
+ * disconnected. */
 #ifndef PUBSUB_PUBSUB_HUB_H
 #define PUBSUB_PUBSUB_HUB_H
 
