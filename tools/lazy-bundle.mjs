@@ -30,6 +30,7 @@ const PARTS = [
     /^websocket\/|^web\/websocket|^builtins\/pubsub$/,
     /^web\/buffer|^node\/buffer$/,
     /^node\/(?!(library|packages|process|registry)$)/,
+    /^web\/subtle\/(asymmetric_keys|ciphers|derivations|jwk|pkcs8)$/,
     /^web\/subtle\//,
     /^web\/(url|search_params$)/,
     /^web\/(blob$|caches|clone|compression|form_data|messages)/,
