@@ -93,8 +93,9 @@ test('limits of clients are told apart', async () => {
         assert.equal((await gateway.proxy('/')).status, 429);
         two[0].close();
         await until('a connection is free', async () => (await gateway.proxy('/')).json.code === 'rate_limited');
-        const m = await told(gateway, 'both limits', (now) => now.value('dgate_limit_hits_total', 'limit="client_rate"') === 1);
-        assert.ok(m.value('dgate_limit_hits_total', 'limit="client_connections"') >= 1);
+        // Two workers may have counted them, and each reports on its own.
+        await told(gateway, 'both limits', (now) => now.value('dgate_limit_hits_total', 'limit="client_rate"') === 1 &&
+            now.value('dgate_limit_hits_total', 'limit="client_connections"') >= 1);
         two[1].close();
     });
 });
