@@ -1,23 +1,19 @@
 // SRV and TXT lookups of node:dns.
 
-import { host, nodeError } from "./runtime";
+import { host } from "./runtime";
 
-// Starts a lookup with the handle and ticket, and returns its result. fail makes its error from the host's reason.
-export type Wait = (start: (handle: number, ticket: number) => string | undefined, fail: (reason: string, isDenied: boolean) => Error) => Promise<string>;
+export type ErrorOf = (code: string, why: string) => Error;
 
-export function resolveRecords(wait: Wait, name: string, type: "SRV" | "TXT"): Promise<unknown[]> {
-    const syscall = type === "SRV" ? "querySrv" : "queryTxt";
-    const errorOf = (code: string, reason: string): Error => Object.assign(nodeError(Error, code, `${syscall} ${code} ${name}: ${reason}`), { syscall, hostname: name });
+// Starts a lookup with the handle and ticket, and returns its result. If start throws, the code is EACCES.
+export type Wait = (start: (handle: number, ticket: number) => string | undefined, errorOf: ErrorOf) => Promise<string>;
+
+export function resolveRecords(wait: Wait, name: string, type: "SRV" | "TXT", errorOf: ErrorOf): Promise<unknown[]> {
     let isBusy = false;
     const start = (handle: number, ticket: number): undefined => {
         isBusy = !host.lookupRecords(handle, ticket, name, type === "SRV");
         if (isBusy) throw new Error("too many queries are pending");
     };
-    const fail = (text: string, isDenied: boolean): Error => {
-        const space = text.indexOf(" ");
-        return isDenied ? errorOf(isBusy ? "EBUSY" : "EACCES", text) : errorOf(text.slice(0, space), text.slice(space + 1));
-    };
-    return wait(start, fail).then((text) => {
+    return wait(start, (code, why) => errorOf(isBusy ? "EBUSY" : code, why)).then((text) => {
         const records = JSON.parse(text) as unknown[];
         if (records.length === 0) throw errorOf("ENODATA", `it has no ${type} record`);
         return records;

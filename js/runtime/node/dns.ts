@@ -1,7 +1,7 @@
 // node:dns: address, SRV and TXT lookups, for names that a socket of the namespace could connect to. A driver may share a lookup
 // between requests, so callbacks run in the background of the module instance.
 
-import type { Wait } from "../../node/dns_records";
+import type { ErrorOf, Wait } from "../../node/dns_records";
 import { callIn, type Background } from "../background";
 import { addWaiting, removeWaiting } from "../current";
 import { host } from "../host";
@@ -18,7 +18,6 @@ interface Address {
 
 type Options = { family?: number | string; all?: boolean; hints?: number; order?: string; verbatim?: boolean } | number | undefined;
 type Start = (name: unknown, more?: never) => Promise<unknown>;
-type ErrorOf = (code: string, why: string) => Error;
 type Watch = (found: Promise<unknown[]>, errorOf: ErrorOf) => Promise<unknown[]>;
 type Callback = (error: unknown, ...results: unknown[]) => void;
 
@@ -36,31 +35,31 @@ function unsupported(name: string): never {
 const waitIn = (background: Background): Wait => (start, errorOf) =>
     new Promise((resolve, reject) => {
         const { handle } = background.state();
-        const ticket = addWaiting(handle, { settle: (text) => resolve(text as string), fail: (why) => reject(errorOf(why, false)) });
+        const fail = (text: string): void => {
+            const space = text.indexOf(" "); // of "CODE reason"
+            reject(errorOf(text.slice(0, space), text.slice(space + 1)));
+        };
+        const ticket = addWaiting(handle, { settle: (text) => resolve(text as string), fail });
         try {
             const cached = start(handle, ticket);
             if (cached === undefined) return;
             resolve(cached);
         } catch (error) {
-            reject(errorOf((error as Error).message, true));
+            reject(errorOf("EACCES", (error as Error).message));
         }
         removeWaiting(handle, ticket);
     });
 
-const queryError = (syscall: string, name: string, code: string, why: string): Error =>
+const errorsOf = (syscall: string, name: string): ErrorOf => (code, why) =>
     Object.assign(codedError(code, `${syscall} ${code} ${name}: ${why}`), { syscall, hostname: name });
 
 // getaddrinfo only tells a missing name from a temporary failure.
-const lookupCode = (code: string): string => (["ENOTFOUND", "ENODATA", "EBADNAME"].includes(code) ? "ENOTFOUND" : "EAI_AGAIN");
+const LOOKUP_CODES: Record<string, string | undefined> = { EACCES: "EACCES", EBADNAME: "ENOTFOUND", ENODATA: "ENOTFOUND", ENOTFOUND: "ENOTFOUND" };
+const lookupErrors = (name: string): ErrorOf => (code, why) => errorsOf("getaddrinfo", name)(LOOKUP_CODES[code] ?? "EAI_AGAIN", why);
 
-function addressesOf(background: Background, name: string, family: number, syscall = "getaddrinfo"): Promise<Address[]> {
+function addressesOf(background: Background, name: string, family: number, errorOf = lookupErrors(name)): Promise<Address[]> {
     if (isIP(name) !== 0) return Promise.resolve([{ address: name, family: isIP(name) }]);
-    const errorOf = (code: string, why: string): Error => queryError(syscall, name, syscall === "getaddrinfo" ? lookupCode(code) : code, why);
-    const fail = (text: string, isDenied: boolean): Error => {
-        const space = text.indexOf(" ");
-        return isDenied ? queryError(syscall, name, "EACCES", text) : errorOf(text.slice(0, space), text.slice(space + 1));
-    };
-    return waitIn(background)((handle, ticket) => host.lookup(handle, ticket, name), fail).then((text) => {
+    return waitIn(background)((handle, ticket) => host.lookup(handle, ticket, name), errorOf).then((text) => {
         const all = text.trim().split(" ").map((address) => ({ address, family: isIP(address) }));
         const found = all.filter((a) => family === 0 || a.family === family);
         if (found.length === 0) throw errorOf("ENODATA", `it has no IPv${family} address`);
@@ -74,12 +73,12 @@ const unsupportedFunctions = () => Object.fromEntries(UNSUPPORTED.map((name) => 
 function resolveFunctions(background: Background, watch: Watch = (found) => found) {
     const resolve = (name: unknown, type = "A"): Promise<unknown[]> => {
         if (!["A", "AAAA", "SRV", "TXT"].includes(type)) unsupported(`resolve() of ${type} records`);
-        const syscall = `query${type.charAt(0)}${type.slice(1).toLowerCase()}`;
+        const errorOf = errorsOf(`query${type.charAt(0)}${type.slice(1).toLowerCase()}`, String(name));
         const found =
             type === "SRV" || type === "TXT"
-                ? loadNode<typeof import("../../node/dns_records")>("dnsRecords").resolveRecords(waitIn(background), String(name), type)
-                : addressesOf(background, String(name), type === "A" ? 4 : 6, syscall).then((all) => all.map((a) => a.address));
-        return watch(found, (code, why) => queryError(syscall, String(name), code, why));
+                ? loadNode<typeof import("../../node/dns_records")>("dnsRecords").resolveRecords(waitIn(background), String(name), type, errorOf)
+                : addressesOf(background, String(name), type === "A" ? 4 : 6, errorOf).then((all) => all.map((a) => a.address));
+        return watch(found, errorOf);
     };
     const of = (type: string) => (name: unknown, options?: { ttl?: boolean }) => (options?.ttl ? unsupported("resolve4() or resolve6() with ttl") : resolve(name, type));
     return { resolve, resolve4: of("A"), resolve6: of("AAAA"), resolveSrv: of("SRV"), resolveTxt: of("TXT") };
