@@ -6,7 +6,7 @@ import { isFault, withComparison } from './lib/comparison.mjs';
 /** Differences that leave a file complete. Any other change of a status, upstream, URL or file counts, even if reported. */
 const TOLERATED = ['no handler', 'guard beside return', 'decoded slash', 'header'];
 /** These need a path with a dot segment, a repeated slash or an unusual escape. */
-const SPELLINGS = ['normalized path', 'encoded slash', 'line break'];
+const SPELLINGS = ['normalized path', 'merged slashes', 'encoded slash', 'line break'];
 const FAULTS_SHOWN = 8;
 
 function verdictOf(kinds) {

@@ -41,7 +41,7 @@ test('a tree of includes, one of its sites and its dump give the same sites, wit
     ];
     for (const { status, stdout, stderr } of results) {
         assert.equal(status, 0, stderr);
-        assert.deepEqual(sitesOf(stdout)[':80'], { '/admin*': { policies: { respond: { status: 403 } } }, '/**': { upstream: 'app:3000', buffering: 'both', maxRequestBody: '1MB' } });
+        assert.deepEqual(sitesOf(stdout)[':80'], { '/admin*': { policies: { respond: { status: 403 } } }, '/**': { upstream: 'app:3000', buffering: 'both', rawPath: true, rawPathFallback: true, maxRequestBody: '1MB' } });
         assert.match(stdout, /\/admin\*: # sites-enabled\/shop:3$/m);
     }
 });

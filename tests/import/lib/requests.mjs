@@ -30,7 +30,7 @@ function spellingsOf(path) {
     const bare = path.replace(/\/$/, '');
     const encoded = [/[a-z]/, /[!$&'()*+,;=:@]/].map((set) => path.replace(set, (c) => `%${c.charCodeAt(0).toString(16)}`));
     const others = [...encoded, path.replace(/[^/]*$/, ''), encodeURI(decodeURI(path).toUpperCase()), path.replace('/./', '/%20/')];
-    return [bare || '/', `${bare}/`, `${path}x`, `${path}?q=a%20b&r`, ...others.filter((other) => other !== path), `/${path}`, `/y/..${path}`, `${bare}/a%2Fb`, `${bare || '/'}%2Fx.txt`, `${path}%0A`, `${path}%2Fb`];
+    return [bare || '/', `${bare}/`, `${path}x`, `${path}?q=a%20b&r`, ...others.filter((other) => other !== path), `/${path}`, `/y/..${path}`, `${bare}/a//b`, `${bare}/a%2Fb`, `${bare || '/'}%2Fx.txt`, `${path}%0A`, `${path}%2Fb`];
 }
 
 export function requestsOf(world) {

@@ -10,6 +10,7 @@ import {
     type Gateway,
     groupBy,
     identity,
+    needsMergedSlashes,
     type Site,
 } from "../model";
 import { attempt, InputError, type Report, Untranslatable } from "../report";
@@ -193,10 +194,7 @@ function readConfig(path: string, root: Json, report: Report): Gateway {
     const proxies = new Set(lists.map(identity)).size === 1 ? lists[0] : {};
     const certificates = new Certificates(root.get("apps", "tls"), report);
     const sites = servers.flatMap((server) => sitesOf(server, { path, root, report, certificates, proxies }));
-    // Caddy merges slashes only to match paths and to find files.
-    const merges = sites.some(
-        ({ rules }) => rules.length > 1 || rules[0].branches.some(({ handling }) => handling.action.kind === "files"),
-    );
+    const merges = sites.some(needsMergedSlashes);
     const tls = certificates.isSelfSigned ? { auto_generate: true } : undefined;
     return { sites, proxy: { merge_slashes: merges || undefined, tls, ...proxies }, acme: certificates.acme };
 }

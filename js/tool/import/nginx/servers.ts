@@ -1,6 +1,6 @@
 // The nginx front end: the servers of a whole file or a fragment.
 import { rulesOf } from "../cases";
-import { always, closed, type Fields, type Gateway, identity, isGuarded, type Rule, type Site } from "../model";
+import { always, closed, type Fields, type Gateway, identity, isGuarded, needsMergedSlashes, type Rule, type Site } from "../model";
 import { search } from "../paths";
 import { attempt, type Report, Untranslatable } from "../report";
 import { succeedsForAnyPath } from "../sites/escapes";
@@ -133,7 +133,7 @@ export function readNginx(main: Directive[], folder: string, report: Report): Ga
     const root = new Scope(httpBlock(main, report), report);
     const http = readHttp(root, folder, report);
     const scopes = root.blocks("server");
-    const proxy = { merge_slashes: true, ...sharedRealIp(scopes) };
+    const realIp = sharedRealIp(scopes);
     const servers = new Map(scopes.map((scope) => [scope, readServer(scope)]));
     const translated = new Map<Server, Rule[]>();
 
@@ -149,5 +149,7 @@ export function readNginx(main: Directive[], folder: string, report: Report): Ga
         return { at, address, tls, rules: translated.get(server)! };
     }
 
-    return { sites: servedAddresses(scopes).map(siteOf), proxy, rateLimits: namedLimits(http) };
+    const sites = servedAddresses(scopes).map(siteOf);
+    const proxy = { merge_slashes: sites.some(needsMergedSlashes) || undefined, ...realIp };
+    return { sites, proxy, rateLimits: namedLimits(http) };
 }

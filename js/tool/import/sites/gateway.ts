@@ -35,15 +35,16 @@ export function gatewayDocument(gateway: Gateway, source: string, report: Report
     const placed = gateway.sites.length > 0 ? placeSites(gateway, report) : undefined;
     if (!placed?.sites.length)
         throw new InputError(`${source}: no HTTP server to import. ${report.failures > 0 ? report.lines().at(-1) : ""}`.trim());
-    report.differs(source, "paths are normalized before they are matched and forwarded, but %2F and a line break stay encoded");
+    report.differs(source, "an upstream may get a normalized path, such as /a for /b/../%61, and %2F and a line break stay encoded");
     const credentials = new Credentials(report);
+    const output = { report, credentials, mergesSlashes: gateway.proxy.merge_slashes === true };
     const sites: Fields = Object.create(null);
     let routeCount = 0;
     for (const group of keysOf(placed.sites)) {
         const [{ at, address, rules, tls }] = group;
         const key = group.map((site) => addressText(site.address)).join(", ");
         const fields = { ...(address.isHttps && tls), ...group[0].fields };
-        const { body, routes } = siteBody({ name: addressText(address), at, rules, fields }, { report, credentials });
+        const { body, routes } = siteBody({ name: addressText(address), at, rules, fields }, output);
         sites[key] = shortened(body);
         comment(sites, key, at);
         routeCount += routes;

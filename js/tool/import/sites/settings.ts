@@ -8,6 +8,7 @@ import {
     type Guards,
     type Handling,
     type Header,
+    passesPath,
     type Upstream,
 } from "../model";
 import type { Report } from "../report";
@@ -36,6 +37,8 @@ import { listed, present } from "./yaml";
 export interface Output {
     report: Report;
     credentials: Credentials;
+    /** The server has proxy.merge_slashes, which would damage a path such as /resize/https://example.com/a.png. */
+    mergesSlashes?: boolean;
 }
 
 interface Context extends Output {
@@ -269,10 +272,13 @@ function actionSettings(action: Action, context: Context): Fields {
         return { respond: text && ![204, 205, 304].includes(status) ? { status, text } : status };
     }
     const upstream = action.kind === "proxy" ? action.upstream : undefined;
+    if (context.mergesSlashes && upstream && action.files)
+        context.report.differs(context.at, "an upstream beside a folder gets repeated slashes merged: see rawPath");
     const { stripPath, path } = pathSettings(action.path ?? [PATH], upstream === undefined, context);
     return {
         ...(action.files && fileSettings(action.files, context)),
         ...(upstream && upstreamSettings(upstream)),
+        ...(context.mergesSlashes && passesPath(action) && { rawPath: true, rawPathFallback: true }),
         stripPath,
         rewrite: present({ path, host: typeof upstream?.host === "object" ? upstream.host.fixed : undefined }),
     };

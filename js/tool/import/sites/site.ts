@@ -91,7 +91,7 @@ function sharedSettings(routes: Route[]): Fields {
     const serving = routes.filter((route) => route.settings.upstream ?? route.settings.folder);
     for (const name of GUARDS) hoist(site, name, routes, false);
     for (const name of UPSTREAM_FIELDS) hoist(site, name, proxied, true);
-    for (const name of ["compress", "errorPages"]) hoist(site, name, serving, false);
+    for (const name of ["compress", "errorPages", "rawPath", "rawPathFallback"]) hoist(site, name, serving, false);
     // A secret goes only to the upstream beside it, and a variable may need the route's pattern or login.
     const isLocal = (name: string): boolean =>
         open.some((route) => /"secrets"|\{([\d*]|caller|claims)/.test(JSON.stringify(route.settings[name] ?? "")));
