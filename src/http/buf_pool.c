@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "http/bulk_transfer.h"
 
 void buf_pool_finish(struct buf_pool *p)
 {
@@ -10,6 +11,8 @@ void buf_pool_finish(struct buf_pool *p)
         free(p->blocks[--p->n]);
     while (p->large_n > 0)
         free(p->large[--p->large_n]);
+    bulk_transfer_destroy(p->transfer);
+    p->transfer = NULL;
 }
 
 void buf_pool_acquire(struct buf_pool *p, struct buf *b)

@@ -8,6 +8,8 @@
 
 #include "base/buf.h"
 
+struct bulk_transfer;
+
 enum {
     BUF_POOL_BLOCK = 16384,
     BUF_POOL_FREE_MAX = 128,
@@ -21,6 +23,7 @@ struct buf_pool {
     char *large[BUF_POOL_LARGE_FREE_MAX];
     size_t n;
     size_t large_n;
+    struct bulk_transfer *transfer; /* owned; NULL until a connection of this pool needs it */
 };
 
 /* Frees the pooled blocks. A zeroed pool is valid and empty. */

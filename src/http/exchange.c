@@ -56,6 +56,16 @@ size_t exchange_send_file(struct exchange *x, int fd, uint64_t offset, size_t n)
     return sent;
 }
 
+size_t exchange_transfer(struct exchange *x, const struct bulk_transfer_source *from, uint64_t max)
+{
+    assert(!x->done && x->head_sent && !x->end_sent);
+    if (x->reset_done || x->impl->transfer == NULL)
+        return 0;
+    const size_t sent = x->impl->transfer(x, from, max);
+    x->body_sent += sent;
+    return sent;
+}
+
 void exchange_send_end(struct exchange *x, const struct http_headers *trailers)
 {
     assert(!x->done && x->head_sent && !x->end_sent);

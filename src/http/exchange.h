@@ -27,6 +27,7 @@
 #include "codec/http/http2_frame.h"
 #include "codec/http/http_head.h"
 
+struct bulk_transfer_source;
 struct client_pins;
 struct exchange;
 struct tls_client_ca;
@@ -89,6 +90,9 @@ struct exchange_events {
     void (*on_head)(struct exchange *x, const struct http_head *head);
     /* Body or tunnel bytes, never more than the granted credit; valid during the event. */
     void (*on_data)(struct exchange *x, struct str data);
+    /* Client side: up to max body bytes can skip on_data. Returns the result of exchange_transfer()
+     * on another exchange, or 0, and does nothing to x. Needs credit, but uses none. */
+    size_t (*on_bulk)(struct exchange *x, const struct bulk_transfer_source *from, uint64_t max);
     /* The peer's direction ended. Needs no credit. trailers may be NULL, and is valid until
      * on_done. Not called for a request with no_body: end_received is true from the start. */
     void (*on_end)(struct exchange *x, const struct http_headers *trailers);
@@ -109,6 +113,8 @@ struct exchange_impl {
     void (*send_data)(struct exchange *x, struct str data);
     /* May be NULL. Only for plaintext. */
     size_t (*send_file)(struct exchange *x, int fd, uint64_t offset, size_t n);
+    /* May be NULL. */
+    size_t (*transfer)(struct exchange *x, const struct bulk_transfer_source *from, uint64_t max);
     void (*send_end)(struct exchange *x, const struct http_headers *trailers);
     size_t (*send_space)(const struct exchange *x);
     void (*reset)(struct exchange *x, enum exchange_reset_code code);
@@ -193,6 +199,11 @@ static inline bool exchange_takes_files(const struct exchange *x)
  * and no event follows: continue with exchange_send_data(). fd must be a memfd that never changes,
  * because the call must not wait for a disk, and the kernel reads the pages later. */
 size_t exchange_send_file(struct exchange *x, int fd, uint64_t offset, size_t n)
+    __attribute__((warn_unused_result));
+
+/* Sends up to max body bytes straight from a connection or file (bulk_transfer.h), and returns their
+ * number. It may be 0, and no event follows: continue with exchange_send_data(). */
+size_t exchange_transfer(struct exchange *x, const struct bulk_transfer_source *from, uint64_t max)
     __attribute__((warn_unused_result));
 
 /* Ends the sending direction. trailers may be NULL, and is dropped if the peer's HTTP version has

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <linux/sock_diag.h>
 #include <linux/sockios.h>
 #include <linux/tcp.h>
 #include <netinet/in.h>
@@ -20,7 +21,7 @@
  * unanswered probes. */
 enum { KEEPALIVE_IDLE_S = 60, KEEPALIVE_INTERVAL_S = 15, KEEPALIVE_PROBES = 8 };
 
-enum { WATCH_IN = EPOLLIN | EPOLLRDHUP, WATCH_BOTH = EPOLLIN | EPOLLRDHUP | EPOLLOUT };
+enum { WATCH_IN = EPOLLIN | EPOLLPRI | EPOLLRDHUP, WATCH_BOTH = WATCH_IN | EPOLLOUT };
 
 static void on_watch(struct loop_watch *w, uint32_t events)
 {
@@ -34,6 +35,8 @@ static void on_watch(struct loop_watch *w, uint32_t events)
         s->readable = true;
     if ((events & (EPOLLOUT | EPOLLERR | EPOLLHUP)) != 0)
         s->writable = true;
+    if ((events & EPOLLPRI) != 0)
+        s->has_urgent = true;
     s->on_ready(s);
 }
 
@@ -138,8 +141,33 @@ static ssize_t transmit(int fd, struct iovec *iov, int n, int flags)
     return syscall(SYS_sendmsg, fd, &m, flags);
 }
 
-/* A short read has drained the socket, and new data triggers a new edge. The exception is a known
- * EOF or error, whose edge has already fired. */
+/* New data triggers a new edge. The exceptions are a known EOF or error, and the bytes behind urgent
+ * data, whose edges have already fired. */
+void sock_drained(struct sock *s)
+{
+    if (!s->closed && !s->failed && !s->has_urgent)
+        s->readable = false;
+}
+
+size_t sock_unread(const struct sock *s)
+{
+    int bytes = 0;
+    return ioctl(s->fd, FIONREAD, &bytes) == 0 && bytes > 0 ? (size_t)bytes : 0;
+}
+
+/* TCP counts its send buffer in WMEM_QUEUED, and a Unix socket in WMEM_ALLOC. Both include the
+ * kernel's overhead, for which an eighth is left. */
+size_t sock_send_space(const struct sock *s)
+{
+    uint32_t info[SK_MEMINFO_VARS] = {0};
+    socklen_t len = sizeof(info);
+    if (getsockopt(s->fd, SOL_SOCKET, SO_MEMINFO, info, &len) != 0)
+        return 0;
+    const size_t queued = info[SK_MEMINFO_WMEM_QUEUED];
+    const size_t used = queued > 0 ? queued : info[SK_MEMINFO_WMEM_ALLOC];
+    return used < info[SK_MEMINFO_SNDBUF] ? (info[SK_MEMINFO_SNDBUF] - used) / 8 * 7 : 0;
+}
+
 enum sock_result sock_read(struct sock *s, void *to, size_t size, size_t *got)
 {
     assert(s->fd >= 0 && size > 0);
@@ -149,8 +177,8 @@ enum sock_result sock_read(struct sock *s, void *to, size_t size, size_t *got)
     while (n < 0 && errno == EINTR);
     if (n > 0) {
         *got = (size_t)n;
-        if (*got < size && !s->closed && !s->failed)
-            s->readable = false;
+        if (*got < size)
+            sock_drained(s);
         return SOCK_OK;
     }
     if (n == 0) {

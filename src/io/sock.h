@@ -31,6 +31,7 @@ struct sock {
     uint8_t write_error; /* the errno of the first write that failed; 0: none */
     bool wants_out;
     bool connecting;
+    bool has_urgent; /* the peer has sent urgent data, at which a read stops early */
     /* Set by the owner if more data or the shutdown follows soon. A partial packet then waits for
      * it (MSG_MORE; at most 200 ms). */
     bool corked;
@@ -67,6 +68,15 @@ int sock_connected(struct sock *s);
 /* Reads once; size must be > 0. On SOCK_OK, *got is set and is > 0. */
 enum sock_result sock_read(struct sock *s, void *to, size_t size, size_t *got)
     __attribute__((warn_unused_result));
+
+/* Returns the number of bytes that one read would get; 0 if that is unknown. */
+size_t sock_unread(const struct sock *s);
+
+/* Records that the caller has taken all bytes that had arrived. */
+void sock_drained(struct sock *s);
+
+/* Returns a low estimate of the bytes that a write would accept; 0 if that is unknown. */
+size_t sock_send_space(const struct sock *s);
 
 /* Writes once. On SOCK_OK, *put may be short, in which case writable is false. */
 enum sock_result sock_write(struct sock *s, struct iovec *iov, int n, size_t *put)

@@ -73,6 +73,8 @@ static const int NETWORK_CALLS[] = {
     SCMP_SYS(memfd_create), SCMP_SYS(ftruncate),
     /* static files and cached bodies */
     SCMP_SYS(preadv2), SCMP_SYS(sendfile),
+    /* large downloads and TCP streams */
+    SCMP_SYS(splice),
 };
 
 /* Not F_SETOWN, which sends signals to any process. */
@@ -162,6 +164,7 @@ static void allow_network(struct filter *f)
         allow_socket(f, families[i], SOCK_DGRAM, 0);
         allow_socket(f, families[i], SOCK_DGRAM, IPPROTO_UDP);
     }
+    allow_if(f, SCMP_SYS(fcntl), equals(1, F_SETPIPE_SZ));
     allow_if(f, SCMP_SYS(socket), equals(0, AF_UNIX));
     allow_if(f, SCMP_SYS(socketpair), equals(0, AF_UNIX));
     /* getaddrinfo() queries the machine's addresses, and does without them. */

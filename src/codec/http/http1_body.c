@@ -283,6 +283,13 @@ enum http1_result http1_body_read(struct http1_body *b, struct str in, size_t da
     return result;
 }
 
+bool http1_body_skip(struct http1_body *b, size_t n)
+{
+    assert(b->framing == HTTP1_LENGTH && n <= b->left);
+    b->left -= n;
+    return b->left == 0;
+}
+
 enum http1_result http1_body_peek(const struct http1_body *b, struct str in, size_t data_max,
                                   const struct http1_error **error)
 {

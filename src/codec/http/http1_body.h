@@ -38,6 +38,9 @@ enum http1_result http1_body_read(struct http1_body *b, struct str in, size_t da
                                   struct str *data, size_t *used, const struct http1_error **error)
     __attribute__((warn_unused_result));
 
+/* Counts n bytes of an HTTP1_LENGTH body that bypass the parser. Returns true if they end it. */
+bool http1_body_skip(struct http1_body *b, size_t n) __attribute__((warn_unused_result));
+
 /* Returns the final result of http1_body_read() for in, without consuming it: DONE if in contains
  * the end of the body. With data_max 0, it stops at the first data byte. */
 enum http1_result http1_body_peek(const struct http1_body *b, struct str in, size_t data_max,

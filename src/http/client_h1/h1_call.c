@@ -15,6 +15,7 @@
 #include "base/time_units.h"
 #include "codec/http/http1_write.h"
 #include "codec/http/http_auth.h"
+#include "http/bulk_transfer.h"
 #include "http/client_base/client_failure.h"
 #include "http/client_base/client_stream.h"
 #include "http/client_h1/h1_client.h"
@@ -354,6 +355,22 @@ static enum turn end_body(struct h1_call *c)
     return AGAIN;
 }
 
+/* Lets the owner take body bytes straight from the connection, or else reads them. */
+static enum turn transfer_or_fill(struct h1_call *c)
+{
+    const struct exchange_events *events = c->x.events;
+    const struct bulk_transfer_source from = {.wire = c->wire};
+    if (c->head.framing != HTTP1_LENGTH || events->on_bulk == NULL || c->credit == 0 ||
+        c->reads == 0)
+        return fill(c);
+    const size_t n = events->on_bulk(&c->x, &from, c->body.left);
+    if (n == 0)
+        return fill(c);
+    c->reads--;
+    c->progress = true;
+    return http1_body_skip(&c->body, n) ? end_body(c) : AGAIN;
+}
+
 /* Delivers received body bytes. Without credit, reads ahead up to one block to detect the end. */
 static enum turn receive(struct h1_call *c)
 {
@@ -373,7 +390,7 @@ static enum turn receive(struct h1_call *c)
             return end_body(c);
         return fail(c, EXCHANGE_PEER_CLOSED, "the response is incomplete");
     }
-    return c->wire->in.len < BUF_POOL_BLOCK ? fill(c) : PARKED;
+    return c->wire->in.len < BUF_POOL_BLOCK ? transfer_or_fill(c) : PARKED;
 }
 
 static enum turn step_body(struct h1_call *c)

@@ -5,6 +5,7 @@
 #include <assert.h>
 
 #include "codec/http/http1_write.h"
+#include "http/bulk_transfer.h"
 #include "http/client_pins.h"
 #include "http/exchange_impl.h"
 
@@ -173,6 +174,19 @@ static size_t impl_send_file(struct exchange *x, int fd, uint64_t offset, size_t
     return sent;
 }
 
+static size_t impl_transfer(struct exchange *x, const struct bulk_transfer_source *from,
+                            uint64_t max)
+{
+    struct h1_exchange *s = of(x);
+    if (s->has_fault || s->out.framing != HTTP1_LENGTH || max > s->out.left)
+        return 0;
+    const size_t sent = bulk_transfer_step(s->wire, from, max);
+    s->out.left -= sent;
+    if (sent > 0)
+        after_send(s);
+    return sent;
+}
+
 static void impl_send_end(struct exchange *x, const struct http_headers *trailers)
 {
     struct h1_exchange *s = of(x);
@@ -208,6 +222,7 @@ static const struct exchange_impl impl = {
     .send_head = impl_send_head,
     .send_data = impl_send_data,
     .send_file = impl_send_file,
+    .transfer = impl_transfer,
     .send_end = impl_send_end,
     .send_space = impl_send_space,
     .reset = impl_reset,

@@ -1,11 +1,12 @@
 /* A large read is written at once from the shared scratch buffer. A small one joins the loop's send
- * batch at the end of the turn.
+ * batch at the end of the turn. After a large read, bulk_transfer.c takes over while it can.
  *
  * When one side fails, what it sent before still reaches the other: servers send an error message
  * and then close with unread input. A reset would discard unacknowledged bytes, so it waits. */
 #include "http/tcp/tcp_relay.h"
 
 #include "base/container.h"
+#include "http/bulk_transfer.h"
 
 enum {
     READS_PER_TURN = 4,
@@ -19,11 +20,16 @@ static struct tcp_relay_side *other_of(struct tcp_relay_side *s)
     return &s->relay->sides[s == s->relay->sides ? 1 : 0];
 }
 
-static void forward(struct tcp_relay_side *from, struct str data)
+static void count(struct tcp_relay_side *from, size_t n)
 {
     struct tcp_relay *r = from->relay;
-    from->received += data.len;
-    r->shared->received[from - r->sides] += data.len;
+    from->received += n;
+    r->shared->received[from - r->sides] += n;
+}
+
+static void forward(struct tcp_relay_side *from, struct str data)
+{
+    count(from, data.len);
     http_wire_send(&other_of(from)->wire, data, (struct str){0});
 }
 
@@ -37,11 +43,17 @@ static void read_once(struct tcp_relay_side *from)
 {
     struct http_wire *w = &from->wire;
     char *scratch = from->relay->shared->scratch;
-    size_t got = 0;
+    const struct bulk_transfer_source source = {.wire = w};
+    size_t got = bulk_transfer_step(&other_of(from)->wire, &source, UINT64_MAX);
+    if (got > 0) {
+        count(from, got);
+        return;
+    }
     const enum sock_result result = w->tls != NULL
                                         ? tls_read(w->tls, scratch, TCP_RELAY_READ_SIZE, &got)
                                         : sock_read(&w->sock, scratch, TCP_RELAY_READ_SIZE, &got);
     if (result == SOCK_OK) {
+        w->bulk = got >= BULK_TRANSFER_MIN;
         forward(from, (struct str){scratch, got});
     } else if (result != SOCK_AGAIN) {
         w->sock.failed |= result == SOCK_ERROR;

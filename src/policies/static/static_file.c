@@ -321,6 +321,13 @@ bool static_file_is_unchanged(const struct static_file *f)
            st.stx_ctime.tv_nsec == f->changed.tv_nsec;
 }
 
+bool static_file_is_truncated(const struct static_file *f, uint64_t end)
+{
+    struct statx st;
+    return statx(f->fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_SIZE, &st) == 0 &&
+           st.stx_size < end;
+}
+
 static bool is_same_text(const char *a, const char *b)
 {
     return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;

@@ -95,6 +95,10 @@ size_t static_file_read_cached(int fd, uint64_t offset, char *out, size_t n);
  * descriptor. Does not block. */
 bool static_file_is_unchanged(const struct static_file *f);
 
+/* Returns true if f, which has a descriptor, now ends before end. A read that overlaps a truncation
+ * may return zeros in place of the removed bytes, so call it after the last read. Does not block. */
+bool static_file_is_truncated(const struct static_file *f, uint64_t end);
+
 /* Returns true if two lookups of one name found the same content by the same links. */
 bool static_file_is_same(const struct static_file *earlier, const struct static_file *later);
 

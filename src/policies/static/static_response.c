@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "codec/http/byte_ranges.h"
+#include "http/bulk_transfer.h"
 #include "io/memory_file.h"
 #include "policies/static/static_conditions.h"
 #include "policies/static/static_types.h"
@@ -233,6 +234,12 @@ static void write_bytes(struct proxy_request *r, struct static_response_part *pa
     part->length -= data.len;
 }
 
+/* Returns true if the n bytes that were just read would complete a part of a truncated file. */
+static bool ends_truncated(const struct static_response *s, size_t n)
+{
+    return n == s->parts->length && static_file_is_truncated(s->file, s->parts->offset + n);
+}
+
 /* Sends the chunk that the job has read. */
 static enum proxy_action finish_read(struct proxy_request *r, struct static_response *s)
 {
@@ -240,7 +247,9 @@ static enum proxy_action finish_read(struct proxy_request *r, struct static_resp
     const bool is_busy = static_job_is_busy(s->job);
     if (is_busy && !r->timer_fired)
         return PROXY_SUSPEND;
-    const int error = is_busy ? ETIMEDOUT : static_job_chunk(s->job, &chunk);
+    int error = is_busy ? ETIMEDOUT : static_job_chunk(s->job, &chunk);
+    if (error == 0 && ends_truncated(s, chunk.len))
+        error = ENODATA;
     proxy_request_timer_clear(r);
     s->is_reading = false;
     if (error != 0) {
@@ -271,7 +280,9 @@ static struct str next_bytes(struct proxy_request *r, struct static_response *s,
     if (f->snapshot != NULL)
         return (struct str){f->snapshot->data + part->offset, at_most(n, space)};
     char *chunk = static_worker_of(r->proxy)->chunk;
-    const size_t got = static_file_read_cached(f->fd, part->offset, chunk, n);
+    size_t got = static_file_read_cached(f->fd, part->offset, chunk, n);
+    if (ends_truncated(s, got))
+        got = 0; /* finish_read() reports it */
     f->bytes_read += got;
     if (got == 0) {
         if (s->job == NULL)
@@ -292,6 +303,21 @@ static void send_snapshot(struct proxy_request *r, const struct memory_file *sna
     part->length -= sent;
 }
 
+/* Returns the number of bytes sent, which may be 0. It leaves the end of the part to next_bytes(),
+ * which checks for truncation. */
+static size_t transfer(struct proxy_request *r, struct static_file *f,
+                       struct static_response_part *part)
+{
+    if (f->fd < 0 || f->snapshot != NULL || r->filters != NULL || part->length <= STATIC_JOB_CHUNK)
+        return 0;
+    const struct bulk_transfer_source from = {.fd = f->fd, .offset = part->offset};
+    const size_t sent = exchange_transfer(r->down, &from, part->length - STATIC_JOB_CHUNK / 2);
+    f->bytes_read += sent;
+    part->offset += sent;
+    part->length -= sent;
+    return sent;
+}
+
 /* Returns false if the rest of the part must wait for the client, the disk or the next turn. */
 static bool send_part(struct proxy_request *r, struct static_response *s, size_t *copied)
 {
@@ -309,6 +335,10 @@ static bool send_part(struct proxy_request *r, struct static_response *s, size_t
             loop_schedule(r->proxy->loop, &r->wake);
             break;
         }
+        const size_t sent = transfer(r, s->file, part);
+        *copied += sent;
+        if (sent > 0)
+            continue;
         const struct str data = next_bytes(r, s, space);
         if (data.len == 0)
             break;

@@ -155,6 +155,25 @@ static void on_data(struct exchange *up, struct str data)
     }
 }
 
+/* Returns true if on_data() would pass the body to the client without looking at it. */
+static bool is_relayed_unread(const struct proxy_request *r)
+{
+    return r->step == PROXY_RELAY && !r->response.buffering && !r->flow.feeds_upstream &&
+           !r->flow.is_watched && r->filters == NULL && r->grpc.kind == GRPC_NONE &&
+           r->grpc.scanned == GRPC_NONE;
+}
+
+static size_t on_bulk(struct exchange *up, const struct bulk_transfer_source *from, uint64_t max)
+{
+    struct proxy_request *r = up->user;
+    const uint64_t limit = (uint64_t)r->service_model->max_response_body;
+    if (!is_relayed_unread(r) || (limit > 0 && r->attempt.received + max > limit))
+        return 0;
+    const size_t n = exchange_transfer(r->down, from, max);
+    r->attempt.received += n;
+    return n;
+}
+
 /* Copies the trailers unless they are relayed immediately, because the upstream exchange may end
  * first. */
 static const struct http_headers *retain_trailers(struct proxy_request *r,
@@ -205,6 +224,7 @@ const struct exchange_events proxy_events_upstream = {
     .on_info = on_info,
     .on_head = on_head,
     .on_data = on_data,
+    .on_bulk = on_bulk,
     .on_end = on_end,
     .on_writable = on_writable,
     .on_reset = on_reset,

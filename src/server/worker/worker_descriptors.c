@@ -7,7 +7,7 @@
 #include "server/worker/worker_internal.h"
 
 enum {
-    /* The store, logs, DNS, the JavaScript engine, and connections that are being rejected. */
+    /* The store, logs, DNS, pipes, the JavaScript engine, and connections that are being rejected. */
     RESERVED = 128,
     CAPACITY_MIN = 16,
 };
