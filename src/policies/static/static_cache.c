@@ -54,18 +54,23 @@ void static_cache_finish(struct static_cache *c)
 struct static_file *static_cache_get(struct static_cache *c, struct str key, uint64_t now_ms)
 {
     struct entry *e = find(c, key);
-    if (e == NULL)
+    if (e == NULL || now_ms >= e->expires_ms)
         return NULL;
-    if (now_ms >= e->expires_ms) {
-        evict(c, e);
-        return NULL;
-    }
     if (now_ms >= e->refresh_ms) {
         e->refresh_ms = e->expires_ms;
         return NULL;
     }
     ilist_remove(&e->use);
     ilist_push(&c->by_use, &e->use);
+    e->file->refs++;
+    return e->file;
+}
+
+struct static_file *static_cache_get_stale(const struct static_cache *c, struct str key)
+{
+    const struct entry *e = find(c, key);
+    if (e == NULL)
+        return NULL;
     e->file->refs++;
     return e->file;
 }

@@ -24,6 +24,9 @@ void static_cache_finish(struct static_cache *c);
  * file again, and not all that arrive when it expires. */
 struct static_file *static_cache_get(struct static_cache *c, struct str key, uint64_t now_ms);
 
+/* Returns a new reference to the file under key, however old it is, or NULL. */
+struct static_file *static_cache_get_stale(const struct static_cache *c, struct str key);
+
 /* Records the result of a lookup that began at read_ms, unless the key has a later one. Adds a
  * reference to f if it is in memory. Otherwise, or if f is NULL, only removes the old entry. */
 void static_cache_put(struct static_cache *c, struct str key, struct static_file *f,

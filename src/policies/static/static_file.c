@@ -6,6 +6,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/sysmacros.h>
 #include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
@@ -13,6 +14,8 @@
 #include "base/container.h"
 #include "base/hash.h"
 #include "base/mem.h"
+#include "base/now.h"
+#include "base/time_units.h"
 #include "model/directories.h"
 
 enum {
@@ -20,12 +23,13 @@ enum {
     FILE_FLAGS = O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC,
     YEAR_1986_S = 504921600,
     DAY_S = 86400,
+    REREAD_S = 60, /* a write through mmap() may leave the ctime as it is */
 };
 
 /* An open file or directory. The functions that produce one return 0 or an errno value, where EXDEV
  * stands for a path that leads outside. */
 struct node {
-    int fd;
+    int fd; /* -1 in a probe: a lookup that only compares, and so may race with a change */
     struct stat st;
     char path[PATH_MAX]; /* absolute, without symlinks */
 };
@@ -37,14 +41,58 @@ static bool join(char out[PATH_MAX], const char *dir, const char *name, const ch
     return n >= 0 && n < PATH_MAX;
 }
 
+static void close_node(const struct node *n)
+{
+    if (n->fd >= 0)
+        (void)close(n->fd);
+}
+
+static bool may_serve(const struct static_file_site *site, const struct stat *st)
+{
+    return (S_ISREG(st->st_mode) || S_ISDIR(st->st_mode)) && !static_private_has(site->private, st);
+}
+
+/* Sets n->st as far as a probe needs it. ELOOP: n->path is a symlink. */
+static int probe(const struct static_file_site *site, struct node *n, int flags)
+{
+    struct statx st;
+    n->fd = -1;
+    if (statx(AT_FDCWD, n->path, AT_SYMLINK_NOFOLLOW | flags, STATX_BASIC_STATS, &st) != 0)
+        return errno;
+    n->st = (struct stat){
+        .st_dev = makedev(st.stx_dev_major, st.stx_dev_minor),
+        .st_ino = st.stx_ino,
+        .st_mode = st.stx_mode,
+        .st_size = (off_t)st.stx_size,
+        .st_ctim = {st.stx_ctime.tv_sec, st.stx_ctime.tv_nsec},
+    };
+    if (S_ISLNK(n->st.st_mode))
+        return ELOOP;
+    return may_serve(site, &n->st) ? 0 : ENOENT;
+}
+
+/* Probes each segment in the last len bytes of n->path. For the last one it asks the server of a
+ * network file system, as open() does. */
+static int probe_segments(const struct static_file_site *site, struct node *n, size_t len)
+{
+    char *rest = n->path + strlen(n->path) - len;
+    for (char *slash = strchr(rest, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
+        *slash = '\0';
+        const int error = probe(site, n, 0);
+        *slash = '/';
+        if (error != 0)
+            return error;
+    }
+    return probe(site, n, AT_STATX_FORCE_SYNC);
+}
+
 /* Completes the opening of n->fd. Closes it after an error. */
 static int admit(const struct static_file_site *site, struct node *n)
 {
     if (n->fd < 0)
         return errno;
     int error = fstat(n->fd, &n->st) != 0 ? errno : 0;
-    if (error == 0 && ((!S_ISREG(n->st.st_mode) && !S_ISDIR(n->st.st_mode)) ||
-                       static_private_has(site->private, &n->st)))
+    if (error == 0 && !may_serve(site, &n->st))
         error = ENOENT;
     if (error != 0)
         (void)close(n->fd);
@@ -65,11 +113,13 @@ static int open_segment(const struct static_file_site *site, int dir, const char
     return admit(site, ret);
 }
 
-/* Opens a relative path without following symlinks. */
+/* Opens rest, the end of ret->path, without following symlinks. */
 static int walk(const struct static_file_site *site, const struct node *base, struct str rest,
                 struct node *ret)
 {
     int dir = base->fd;
+    if (dir < 0)
+        return probe_segments(site, ret, rest.len);
     do {
         char name[NAME_MAX + 1] = ".";
         const size_t end = str_index(rest, '/', 0);
@@ -119,7 +169,8 @@ static int open_beneath(const struct static_file_site *site, const struct node *
     return !may_be_hidden && is_hidden_target(rest) ? ENOENT : walk(site, base, rest, ret);
 }
 
-static int open_allowed_directory(const struct static_file_site *site, struct node *ret)
+static int open_allowed_directory(const struct static_file_site *site, bool is_probe,
+                                  struct node *ret)
 {
     if (strcmp(site->dir, site->scope) == 0)
         (void)join(ret->path, site->dir, "", "");
@@ -127,24 +178,26 @@ static int open_allowed_directory(const struct static_file_site *site, struct no
         return errno;
     if (!directories_contains(str_of(site->scope), str_of(ret->path), NULL))
         return EXDEV;
+    if (is_probe)
+        return probe(site, ret, 0);
     ret->fd = open(ret->path, DIRECTORY_FLAGS);
     return admit(site, ret);
 }
 
 /* The root may be a symlink into a hidden directory, as git-sync makes it. */
-static int open_root(const struct static_file_site *site, struct node *ret)
+static int open_root(const struct static_file_site *site, bool is_probe, struct node *ret)
 {
     struct node dir;
     if (site->root[0] == '\0')
-        return open_allowed_directory(site, ret);
-    int error = open_allowed_directory(site, &dir);
+        return open_allowed_directory(site, is_probe, ret);
+    int error = open_allowed_directory(site, is_probe, &dir);
     if (error != 0)
         return error;
     error = open_beneath(site, &dir, site->root, true, ret);
-    (void)close(dir.fd);
+    close_node(&dir);
     if (error != 0 || S_ISDIR(ret->st.st_mode))
         return error;
-    (void)close(ret->fd);
+    close_node(ret);
     return ENOTDIR;
 }
 
@@ -157,7 +210,7 @@ struct search {
     const char *index;
     const char *extension;
     const struct static_file_encoding *encoding;
-    char *variant_link_target; /* until load() takes it */
+    char *variant_link_target; /* until describe() takes it */
 };
 
 /* Returns a copy of the name that n has below the root, or NULL if that is the given one. */
@@ -180,7 +233,7 @@ static int open_regular(const struct search *s, const char *name, struct node *r
     const int error = open_beneath(s->site, &s->root, name, false, ret);
     if (error != 0 || S_ISREG(ret->st.st_mode))
         return error;
-    (void)close(ret->fd);
+    close_node(ret);
     return EISDIR;
 }
 
@@ -233,7 +286,7 @@ static void prefer_variant(struct search *s, const struct static_file_encodings 
         if (!join(name, "", s->name, encodings->v[i]->suffix) ||
             open_regular(s, name, &variant) != 0)
             continue;
-        (void)close(s->found.fd);
+        close_node(&s->found);
         s->found.fd = variant.fd;
         s->found.st = variant.st;
         s->encoding = encodings->v[i];
@@ -344,12 +397,11 @@ bool static_file_is_same(const struct static_file *earlier, const struct static_
            is_same_text(earlier->variant_link_target, later->variant_link_target);
 }
 
-/* Takes the descriptor of s->found. */
-static int load(const struct search *s, struct static_file **ret)
+/* Returns s->found with space for data_size bytes, and takes its descriptor. */
+static struct static_file *describe(const struct search *s, size_t data_size)
 {
     const struct stat *st = &s->found.st;
-    const bool is_small = st->st_size <= STATIC_FILE_MEMORY_MAX;
-    struct static_file *f = mem_alloc(sizeof(*f) + (is_small ? (size_t)st->st_size : 0));
+    struct static_file *f = mem_alloc(sizeof(*f) + data_size);
     f->refs = 1;
     f->fd = s->found.fd;
     f->size = (uint64_t)st->st_size;
@@ -362,8 +414,19 @@ static int load(const struct search *s, struct static_file **ret)
     f->encoding = s->encoding;
     f->link_target = link_target(s, &s->found, s->name);
     f->variant_link_target = s->variant_link_target;
+    return f;
+}
+
+static int load(const struct search *s, struct static_file **ret)
+{
+    const struct stat *st = &s->found.st;
+    const bool is_small = st->st_size <= STATIC_FILE_MEMORY_MAX;
+    struct static_file *f = describe(s, is_small ? (size_t)st->st_size : 0);
+    f->opened_ns = now_mono_ns();
     if (is_small) {
-        const ssize_t got = read_at_most(f->fd, 0, f->data, (size_t)f->size);
+        ssize_t got = read_at_most(f->fd, 0, f->data, (size_t)f->size);
+        if (got > 0 && static_file_is_truncated(f, (uint64_t)got))
+            got = read_at_most(f->fd, 0, f->data, (size_t)f->size);
         if (got < 0) {
             const int error = errno;
             static_file_unref(f);
@@ -385,7 +448,7 @@ struct static_file_result static_file_open(const struct static_file_site *site, 
     struct static_file_result result = {0};
     struct search *s = mem_alloc(sizeof(*s));
     s->site = site;
-    result.error = open_root(site, &s->root);
+    result.error = open_root(site, false, &s->root);
     if (result.error != 0) {
         result.status = result.error == EXDEV ? STATIC_FILE_ROOT_OUTSIDE : STATIC_FILE_NO_ROOT;
         free(s);
@@ -403,6 +466,21 @@ struct static_file_result static_file_open(const struct static_file_site *site, 
     else if (result.error != 0)
         result.status = result.error == EACCES ? STATIC_FILE_FORBIDDEN : STATIC_FILE_FAILED;
     return result;
+}
+
+bool static_file_is_current(const struct static_file *f, const struct static_file_site *site,
+                            const char *name, const struct static_file_encodings *encodings)
+{
+    if (!f->is_settled || now_mono_ns() - f->opened_ns >= (uint64_t)REREAD_S * NS_PER_S)
+        return false;
+    struct search s = {.site = site};
+    if (open_root(site, true, &s.root) != 0 || find_file(&s, name) != 0)
+        return false;
+    prefer_variant(&s, encodings);
+    struct static_file *found = describe(&s, 0);
+    const bool is_same = static_file_is_same(f, found);
+    static_file_unref(found);
+    return is_same;
 }
 
 static void close_file(struct thread_queue_job *job)

@@ -53,11 +53,12 @@ struct static_file {
     struct str type; /* left for the caller to set */
     char etag[80];
     char last_modified[32]; /* "": the file system has no meaningful time */
-    /* For a file with a descriptor. Only the event loop uses the members after changed. */
+    uint64_t opened_ns;
     dev_t device;
     ino_t inode;
-    bool is_settled;            /* another write would change its ctime, however coarse that is */
-    struct timespec changed;    /* its ctime at the opening */
+    bool is_settled;         /* another write would change its ctime, however coarse that is */
+    struct timespec changed; /* its ctime at the opening */
+    /* For a file with a descriptor. Only the event loop uses them. */
     struct thread_queue *queue; /* closes fd; set by the caller. NULL: static_file_unref() does */
     struct thread_queue_job closing;
     uint64_t bytes_read;                /* for responses */
@@ -84,6 +85,10 @@ struct static_file_result {
  * slash, and then must be a directory. */
 struct static_file_result static_file_open(const struct static_file_site *site, const char *name,
                                            const struct static_file_encodings *encodings);
+
+/* Returns true if static_file_open() would find f again, which is in memory. Opens nothing. */
+bool static_file_is_current(const struct static_file *f, const struct static_file_site *site,
+                            const char *name, const struct static_file_encodings *encodings);
 
 /* Reads exactly n bytes. Returns 0 or an errno value; ENODATA if the file became shorter. */
 int static_file_read(int fd, uint64_t offset, char *out, size_t n);

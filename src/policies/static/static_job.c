@@ -15,7 +15,7 @@ struct static_job {
     char *name;
     struct static_file_encodings encodings;
     struct static_file_result result;
-    struct static_file *source; /* a reference to the file to read */
+    struct static_file *source; /* a reference to the file to read or revalidate */
     char *chunk;
     uint64_t offset;
     size_t length;
@@ -30,6 +30,11 @@ static struct static_job *job_of(struct thread_queue_job *base)
 static void open_on_thread(struct thread_queue_job *base)
 {
     struct static_job *j = job_of(base);
+    if (j->source != NULL && static_file_is_current(j->source, j->site, j->name, &j->encodings)) {
+        j->result = (struct static_file_result){.file = j->source};
+        j->source = NULL;
+        return;
+    }
     j->result = static_file_open(j->site, j->name, &j->encodings);
     if (j->result.file != NULL)
         j->result.file->queue = j->queue;
@@ -98,12 +103,14 @@ bool static_job_is_busy(const struct static_job *j)
 }
 
 void static_job_open(struct static_job *j, struct str name,
-                     const struct static_file_encodings *encodings)
+                     const struct static_file_encodings *encodings, struct static_file *earlier)
 {
     assert(!j->is_busy && j->result.file == NULL);
     free(j->name);
     j->name = mem_dup(name.p, name.len);
     j->encodings = *encodings;
+    static_file_unref(j->source);
+    j->source = earlier;
     submit(j, open_on_thread);
 }
 

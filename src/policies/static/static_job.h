@@ -21,9 +21,10 @@ void static_job_release(struct static_job *j);
 /* Returns true until the last access has completed. The functions below require that it has. */
 bool static_job_is_busy(const struct static_job *j);
 
-/* Starts static_file_open(). The job must have no file yet. Copies name. */
+/* Starts static_file_open(). The job must have no file yet. Copies name. Takes the reference to
+ * earlier, which may be NULL, and becomes the result if it is still current. */
 void static_job_open(struct static_job *j, struct str name,
-                     const struct static_file_encodings *encodings);
+                     const struct static_file_encodings *encodings, struct static_file *earlier);
 
 /* Returns the result of the opening. Its file is borrowed from the job. */
 const struct static_file_result *static_job_result(const struct static_job *j);

@@ -105,7 +105,7 @@ static enum static_lookup_status fetch(struct proxy_request *r, struct static_lo
     }
     l->asked_ms = loop_now_ms(r->proxy->loop);
     static_flight_lead(&w->flights, &l->flight, l->key, l->asked_ms + c->revalidate_ms);
-    static_job_open(l->job, l->name, &l->encodings);
+    static_job_open(l->job, l->name, &l->encodings, static_cache_get_stale(&w->cache, l->key));
     static_response_await_disk(r);
     return STATIC_LOOKUP_WAITING;
 }
