@@ -4,6 +4,7 @@
 //   [SEED=1] [DURATION=60 | EXCHANGES=N] [CLIENTS=16] [HTTP3=1] node tests/combination/run.mjs
 import { readFileSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Bulk } from './bulk.mjs';
 import { CHANGES } from './changes.mjs';
 import { Clients } from './clients.mjs';
 import { FEATURES, GUARDS, SERVICE_OPTIONS, TARGETS } from './features.mjs';
@@ -23,6 +24,7 @@ const DESCRIPTOR_MARGIN = 20;
 const r = random(2);
 const world = await new World().start(r);
 const clients = new Clients(world);
+const bulk = await new Bulk().start(world);
 const acted = {}; // by feature: the exchanges under load in which it had an effect
 let exchanges = 0;
 
@@ -59,6 +61,7 @@ async function runClient(own, isOver) {
         exchanges++;
         const slot = own.pick(SLOTS);
         if (own.odds(0.04)) await clients[own.pick(['tcp', 'tunnel'])](own);
+        else if (own.odds(0.05)) await bulk.transfer(own);
         else if (own.odds(0.08)) await clients[own.pick(['webSocket', 'messages'])](own, slot);
         else for (const name of (await clients.exchange(own, slot)).acted) count(name, acted);
         await sleep(1); // connections to a deleted listener fail at once
@@ -86,6 +89,7 @@ async function rest(baseline) {
     for (const slot of SLOTS.filter(({ name }) => !world.routes.get(name).features.includes('fetchRoute')))
         await expectSuccess('a route does not recover', slot, (exchange) => exchange.succeeded);
     clients.closeConnections();
+    bulk.closeConnections();
     await checkGauges(world);
     await eventually('descriptors stay open', () => descriptors(world) > baseline + DESCRIPTOR_MARGIN && { baseline, now: descriptors(world) });
     await checkStore(world);
@@ -110,6 +114,7 @@ await stop();
 
 const unused = Object.keys(FEATURES).filter((name) => !acted[name]);
 if (EXCHANGES > 0 && unused.length > 0) fault('a feature is left out', unused);
+if (EXCHANGES > 0 && !['download', 'stream', 'file'].every((kind) => counts[`bulk ${kind} whole`])) fault('a kind of bulk transfer never succeeds', counts);
 if (world.hasHttp3 && !counts['HTTP/3 whole']) fault('no exchange uses HTTP/3', counts);
 const [rarest] = Object.entries(acted).sort((a, b) => a[1] - b[1]);
 console.log(`outcomes: ${JSON.stringify(counts)}`);
