@@ -27,6 +27,7 @@ const PARTS = [
     /^html\//,
     /^sockets\/|^node\/(net|tls|dns)$/,
     /^wasm\//,
+    /^workers\/|^\.\.\/shared\/asset_rules$/,
     /^websocket\/|^web\/websocket|^builtins\/pubsub$/,
     /^web\/buffer|^node\/buffer$/,
     /^node\/(?!(library|packages|process|registry)$)/,

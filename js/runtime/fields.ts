@@ -6,6 +6,7 @@ import { host, type Side } from "./host";
 import { postField } from "./outbox";
 import { exposed } from "./web/interface";
 import { iterateEntries, pairIterators } from "./web/pair_iterator";
+import { workersMode } from "./workers_hook";
 
 function fieldText(value: unknown): string {
     return value === null || value === undefined ? "" : String(value);
@@ -131,7 +132,7 @@ function headerName(name: unknown): string {
 
 function headerValue(value: unknown): string {
     const text = trimField(stringOf(value));
-    if (VALUE.test(text)) return text;
+    if (VALUE.test(text) || workersMode()?.isHeaderValue(text) === true) return text;
     const what = /[^\0-\xff]/.test(text) ? "characters above U+00FF" : "control characters";
     throw new TypeError(`a header value has ${what}`);
 }

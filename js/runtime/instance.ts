@@ -7,6 +7,7 @@ import { makeConsole, type Console } from "./console";
 import { visitNumber } from "./current";
 import { addSource, GatewayError, removeSource } from "./errors";
 import { defineWasmGlobal, importWasm } from "./wasm/files";
+import { Worker } from "./workers/worker";
 
 export type Wrapper = (
     this: unknown,
@@ -34,6 +35,8 @@ export interface Definition {
     readonly isShared: boolean; // its scope is the namespace
     readonly hasBackground: boolean; // its timers outlive their request
     readonly hasWasm: boolean;
+    readonly isWorker: boolean; // it has the field workersMode
+    readonly bindings: string; // of a Worker, as JSON
 }
 
 // The program whose top-level code runs.
@@ -79,6 +82,7 @@ export class Instance {
     module: { exports: Record<string, unknown> } | undefined;
     isStarted = false; // its top-level code with "await" has succeeded
     program = 0; // the number of one that uses it
+    worker: Worker | undefined; // in Workers mode, once it has code
     #background: Background | undefined;
     #url = "";
     #wrapper: Wrapper | undefined;
@@ -105,6 +109,10 @@ export class Instance {
     setCode(url: string, wrapper: Wrapper, mappings: string): void {
         addSource(url, { name: this.definition.name, mappings });
         this.#url = url;
+        if (this.definition.isWorker) {
+            this.worker = new Worker(this);
+            wrapper = Reflect.apply(wrapper, undefined, [this.worker.scope]) as Wrapper;
+        }
         this.#wrapper = this.definition.hasBackground ? (Reflect.apply(wrapper, undefined, this.background.timerFunctions()) as Wrapper) : wrapper;
         if (this.definition.hasWasm) defineWasmGlobal();
     }
@@ -136,7 +144,7 @@ export class Instance {
         if (file !== undefined) return file;
         const found = this.resolve(name);
         if (found instanceof Instance) return found.load();
-        if (found !== undefined) return found(this.definition.name, this);
+        if (found !== undefined) return this.worker?.builtin(name) ?? found(this.definition.name, this);
         instanceHook.missing?.(name);
         const rule = this.key === "" ? "is not a module of this route" : "is not a static import, which a module with the scope namespace needs";
         throw new GatewayError(`"${name}" ${rule}`);
@@ -149,7 +157,10 @@ export class Instance {
             if (Array.isArray(names)) currentLoader()?.want(this, name, names as string[]);
             return this.require(String(name));
         };
-        return (this.#wrapper as Wrapper).call(globalThis, module.exports, require, module, makeConsole(this.definition.name));
+        const run = () => (this.#wrapper as Wrapper).call(globalThis, module.exports, require, module, makeConsole(this.definition.name));
+        if (this.worker === undefined) return run();
+        this.module = { exports: this.worker.exports };
+        return this.worker.evaluate(module, run);
     }
 
     // Returns the exports. Runs the top-level code unless it has run; again if a limit terminated it.

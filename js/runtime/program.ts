@@ -14,7 +14,7 @@ import { host, Level, Outcome } from "./host";
 import { Instance, isOurs, setLoader, type Import, type Loader, type Wrapper } from "./instance";
 import { parseOptions, withOptions } from "./options";
 import type { PolicyHandler } from "./policy_handlers";
-import { hasModifier, lastModifierOf, programHandlers, type Loaded } from "./program_handlers";
+import { hasHandler, hasModifier, lastModifierOf, programHandlers, type Loaded } from "./program_handlers";
 import { discard, release, share } from "./shared_instances";
 
 // Names that a module imports, as the compiler has noted them.
@@ -69,9 +69,10 @@ export class Program implements Loader {
         hasBackground: boolean,
         hasWasm: boolean,
         role: Role,
+        bindings: string,
     ): void {
         const isScript = flavour === "dgate2";
-        const instance = new Instance({ name, version, imports: JSON.parse(imports) as Import[], isScript, readsBody, waits, versionOf, isShared, hasBackground, hasWasm });
+        const instance = new Instance({ name, version, imports: JSON.parse(imports) as Import[], isScript, readsBody, waits, versionOf, isShared, hasBackground, hasWasm, isWorker: bindings !== "", bindings });
         instance.program = this.number;
         instance.peers = this.#instances;
         this.#instances.push(instance);
@@ -233,7 +234,8 @@ export class Program implements Loader {
 
     #linkCalled(hasService: boolean, namespaceEnd: number): number[] | string {
         const loaded: Loaded[] = [];
-        const unimported = calledOf(this.#instances, (i) => i.imported());
+        // Of Workers that are bound to each other, only the last one gets requests.
+        const unimported = calledOf(this.#instances, (i) => i.imported()).filter((i, at, all) => !all.slice(at + 1).some((later) => later.worker?.reaches(i)));
         const called = this.#instances.filter((instance, i) => this.#roles[i] === Role.Guard || (this.#roles[i] === Role.Listed && unimported.includes(instance)));
         const libraryReads = this.#instances.some((i) => i.definition.readsBody && !called.includes(i));
         for (const instance of called) {
@@ -265,9 +267,11 @@ export class Program implements Loader {
                 readsBody: readsBody || libraryReads,
                 functions: isGuard ? asGuard(functions) : functions,
                 fetch: given.fetch,
+                assets: instance.worker?.assets,
                 options,
             };
             if (isGuard && entry.fetch === undefined && !hasModifier(entry)) return `${name}: ${NOT_A_GUARD}`;
+            if (entry.assets !== undefined && loaded.some(hasHandler)) return `${name}: a Worker with assets would run before the requestHandler of an earlier module: make that module a guard`;
             loaded.push(entry);
         }
         const found = loaded.map((e): Called => ({ ...e, program: e.fetch === undefined ? new Map() : programHandlers(e, loaded, hasService, e.module < namespaceEnd) }));

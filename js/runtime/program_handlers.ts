@@ -28,10 +28,12 @@ import { hasBody } from "./web/body";
 import { ReceivedBody } from "./web/received_body";
 import { isRequest, type Request } from "./web/request";
 import { hasReadHeaders, isResponse, type Response } from "./web/response";
+import type { Assets } from "./workers/assets";
 
 // A called module, before its program has handlers.
 export interface Loaded extends Omit<Called, "program"> {
     readonly fetch: AnyFunction | undefined;
+    readonly assets: Assets | undefined; // of a Worker
     readonly options: object | undefined;
 }
 
@@ -40,6 +42,7 @@ export interface Placement {
     readonly module: number;
     readonly lastModifier: number; // the requestModifiers up to this module run before it
     readonly precedesHandler: boolean; // a later module has a requestHandler or is a program
+    readonly ownsFolder: boolean; // it is a Worker, and reaches the route's folder only through its assets
     readonly isAlwaysProxied: boolean; // each request that reaches it has a service
 }
 
@@ -204,6 +207,7 @@ function inRequestPhase({ name: module, options, isGuard }: Loaded, fetch: AnyFu
 function fetchFromHandler({ handle, received, receiver }: RequestState, call: Call): Promise<Response> | undefined {
     if (received === undefined || receiver === undefined || isLate()) return undefined;
     const isOwn = receiver.precedesHandler ? originOf(call.url) === originOf(received.url) : call.method === received.method && call.url === received.url;
+    if (isOwn && receiver.ownsFolder) throw new TypeError("the Worker fetches its own request, but its route has no upstream");
     return isOwn ? fetchRest(handle, saveRest(handle, receiver, Parent.Handles, host.number(handle, Num.StrippedLength)), call) : undefined;
 }
 
@@ -220,7 +224,7 @@ const TO_ROUTE: ToService = {
 };
 
 export const hasModifier = (e: Loaded): boolean => e.functions.has("requestModifier") || (e.isGuard && e.functions.has(GUARD_HANDLER));
-const hasHandler = (e: Loaded): boolean => e.functions.has("requestHandler");
+export const hasHandler = (e: Loaded): boolean => e.functions.has("requestHandler");
 
 // Without a service, a program follows every requestModifier of its stage, which may guard the program's own
 // responses. Those of llm and mcp are responders. Returns the last such module, or 0.
@@ -230,13 +234,13 @@ export function lastModifierOf(all: readonly Loaded[], hasService: boolean, stag
 
 // Returns the handlers that DGate calls for a program, which is one of all.
 export function programHandlers(program: Loaded, all: readonly Loaded[], hasService: boolean, isOfNamespace: boolean): Map<Kind, Handler> {
-    const { module, name, options } = program;
-    const fetch = program.fetch as AnyFunction;
+    const { module, name, options, assets } = program;
     const precedesHandler = all.some((e) => e.module > module && (e.fetch !== undefined || hasHandler(e)));
     const followsHandler = all.some((e) => e.module <= module && hasHandler(e)); // which may reject requests
     const precedesAll = isOfNamespace || program.isGuard;
-    const placement = { module, lastModifier: Math.max(module, lastModifierOf(all, hasService, program.stage)), precedesHandler, isAlwaysProxied: hasService && !precedesAll };
+    const placement = { module, lastModifier: Math.max(module, lastModifierOf(all, hasService, program.stage)), precedesHandler, ownsFolder: assets !== undefined, isAlwaysProxied: hasService && !precedesAll };
+    const fetch = assets?.place(program.fetch as AnyFunction, placement) ?? (program.fetch as AnyFunction);
     fetchHook.service = TO_ROUTE;
     if (hasService || precedesAll || (precedesHandler && !followsHandler)) return new Map(inRequestPhase(program, fetch, placement));
-    return new Map([[Kind.RequestHandler, inHandlerPhase(name, fetch, options, placement)]]);
+    return new Map([[placement.ownsFolder ? Kind.RequestModifier : Kind.RequestHandler, inHandlerPhase(name, fetch, options, placement)]]);
 }

@@ -389,11 +389,13 @@ struct model_module_limits {
 struct model_module {
     char *name;
     char *ns;
-    char *payload;   /* the source in base64 */
-    int64_t type;    /* enum model_module_type */
-    int64_t api;     /* enum model_module_api */
-    int64_t scope;   /* enum model_module_scope */
-    bool background; /* its timers outlive their request */
+    char *payload;    /* the source in base64 */
+    int64_t type;     /* enum model_module_type */
+    int64_t api;      /* enum model_module_api */
+    int64_t scope;    /* enum model_module_scope */
+    bool background;  /* its timers outlive their request */
+    bool is_worker;   /* it runs as on Cloudflare Workers */
+    json_t *bindings; /* see model/modules/module_bindings.h; NULL: none */
     struct model_module_limits limits;
     char *version_of;         /* the stable module that this one is a canary of; "": none */
     int64_t share;            /* of callers that get the canary (model/fields/scalar.h) */

@@ -83,6 +83,8 @@ static json_t *respond(const struct config *c, const json_t *request)
         .ns = mem_dup(ns.p, ns.len),
         .limits.cpu_ns = json_integer_value(json_object_get(module, "cpu")),
         .background = json_is_true(json_object_get(module, "background")),
+        .is_worker = json_is_true(json_object_get(module, "workersMode")),
+        .bindings = json_object_get(module, "bindings"),
         .compiled = json_object_get(module, "compiled"),
     };
     json_t *problem = trial_load_run(c, json_object_get(request, "environment"), &m);

@@ -143,6 +143,14 @@ export const FILTERS = {
         if (x < 0.5) c.waitUntil(r.clone().text().catch(() => {}));
         return x < 0.8 ? r : new Response(r.body, r);
     } };`,
+    // It has Workers mode, and a service binding to itself.
+    worker: `addEventListener("fetch", (event) => event.respondWith(serve(event)));
+        async function serve({ request, waitUntil }) {
+            if (request.url === "http://self/") return new Response(await KV.get("seen"));
+            if (Math.random() < 0.1) waitUntil(KV.put("seen", "yes").catch(() => {}));
+            await SELF.fetch("http://self/");
+            return fetch(request);
+        }`,
     // It also runs for the namespace.
     middleware: `export default { async fetch(q) {
         if (q.headers.has("x-stop")) return new Response("planned", { status: 409 });

@@ -235,6 +235,7 @@ export class World {
 
     // The comment makes it a new version.
     putModule(r, name, source = MODULES[name], fields = {}) {
+        if (source === MODULES.worker) fields = { workersMode: true, bindings: { KV: { kv: 'seen' }, SELF: { service: 'worker' } }, ...fields };
         return this.put(`module/${name}`, { moduleType: 'javascript', background: name === 'socket' || r.odds(0.2), scope: name === 'shared' || name === 'socket' ? 'namespace' : r.pick(['route', 'namespace']), payloadRaw: `${prelude(this.upstreams.http, this.upstreams.echoPort)}\n// ${r.below(1e9)}\n${source}`, ...fields });
     }
 

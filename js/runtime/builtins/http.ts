@@ -19,6 +19,7 @@ import { Upload } from "../web/upload";
 import type { Stream } from "../web/streams";
 import type { Source } from "../web/pump";
 import { webSockets } from "../websocket_hook";
+import { workersMode } from "../workers_hook";
 
 declare function require(name: string): unknown;
 
@@ -83,6 +84,7 @@ export function describeCall(input: unknown, options: FetchOptions): Call {
     const redirect = REDIRECTS[requireRedirect(mode)] as Redirect;
     const headers = new Headers(options.headers ?? from?.headers);
     dropOverriddenSpellings(headers, owner);
+    workersMode()?.prepareFetch(headers);
     const signal = signalOf(from, options);
     const body = bodyOf(options.body, headers) ?? (from === undefined ? null : takeContent(from));
     if (body !== null && (method === "GET" || method === "HEAD"))

@@ -19,7 +19,7 @@ declare function require(name: string): unknown;
 export type MakeBuiltin = (module: string, instance?: { readonly background: Background }) => object;
 
 // An ES module whose default export is itself.
-function esModule(members: object): object {
+export function esModule(members: object): object {
     const out = Object.defineProperties({}, Object.getOwnPropertyDescriptors(members));
     Object.defineProperty(out, "__esModule", { value: true });
     Object.defineProperty(out, "default", { value: out });

@@ -5,6 +5,7 @@ import { currentRequest, isCurrent, requireOwner } from "../current";
 import { parseUrl } from "../fetch_url";
 import { addMissing, Headers, type HeadersInit } from "../fields";
 import { once } from "../once";
+import { workersMode } from "../workers_hook";
 import type { AbortSignal } from "./abort";
 import { Body, extract, hasBody, mixInBody, moveBody, ownerOf, shareBody, type Content } from "./body";
 import { exposed } from "./interface";
@@ -34,7 +35,7 @@ export function requireMethod(method: unknown): string {
     const text = String(method);
     if (!/^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/.test(text)) throw new TypeError(`"${text}" is not a method`);
     if (/^(connect|trace|track)$/i.test(text)) throw new TypeError(`the method ${text} is not allowed`);
-    return /^(delete|get|head|options|post|put)$/i.test(text) ? text.toUpperCase() : text;
+    return /^(delete|get|head|options|post|put)$/i.test(text) || workersMode() !== undefined ? text.toUpperCase() : text;
 }
 
 export function requireRedirect(mode: unknown): string {
@@ -142,6 +143,7 @@ export class Request extends Body {
         this.#headers = headers;
         this.#redirect = redirect;
         this.#given = signal;
+        workersMode()?.initRequest(this, own, from);
     }
 
     static {

@@ -3,6 +3,7 @@
 import { jsonText } from "../body";
 import { addMissing, Headers, pairs, type HeadersInit } from "../fields";
 import { webSockets } from "../websocket_hook";
+import { workersMode } from "../workers_hook";
 import { Body, extract, mixInBody, shareBody, type Content } from "./body";
 import { exposed } from "./interface";
 import { NativeStream } from "./native_stream";
@@ -84,7 +85,7 @@ function make(body: unknown, init: ResponseInit | null | undefined, type?: "appl
     const headers = new Headers(init.headers);
     const extracted = extract(body);
     if (extracted.content !== null && hasNoBody(status)) {
-        if (upstream === undefined && !isReceived(init)) throw new TypeError(`a response with status ${status} cannot have a body`);
+        if (upstream === undefined && !isReceived(init) && workersMode()?.isEmpty(extracted.content) !== true) throw new TypeError(`a response with status ${status} cannot have a body`);
         return { status, statusText, headers, content: null, origin: OWN }; // made of a body that there was none of
     }
     const own = type ?? extracted.type;
@@ -146,6 +147,7 @@ export class Response extends Body {
         this.#statusText = own.statusText;
         this.#headers = own.headers;
         this.#origin = own.origin;
+        if (init !== undefined && init !== null) workersMode()?.initResponse(this, init);
     }
 
     static json(data?: unknown, init?: ResponseInit | null): Response {
@@ -189,7 +191,7 @@ export class Response extends Body {
     }
 
     get statusText(): string {
-        return this.#statusText;
+        return this.#statusText || (workersMode()?.statusText(this.#status) ?? "");
     }
 
     get headers(): Headers {
@@ -204,13 +206,15 @@ export class Response extends Body {
     }
 
     clone(): Response {
-        return construct({
+        const copy = construct({
             status: this.#status,
             statusText: this.#statusText,
             headers: new Headers(this.headers),
             content: shareBody(this),
             origin: this.#origin,
         });
+        workersMode()?.initResponse(copy, this);
+        return copy;
     }
 
     static {

@@ -11,8 +11,9 @@
 #include "store/store.h"
 
 /* The fields copied from the new version. The original keeps its name and tags. */
-static const char *const promoted_fields[] = {"payload", "moduleType", "moduleApi",
-                                              "scope",   "background", "limits"};
+static const char *const promoted_fields[] = {"payload",     "moduleType", "moduleApi",
+                                              "scope",       "background", "limits",
+                                              "workersMode", "bindings"};
 
 static void on_promoted(void *user, const struct change_result *result)
 {

@@ -4,6 +4,7 @@
 #include "model/fields/checks.h"
 #include "model/fields/fields_rows.h"
 #include "model/modules/canary_settings.h"
+#include "model/modules/module_bindings.h"
 #include "model/policies/policies_checks.h"
 
 static const struct fields_choice module_types[] = {
@@ -119,6 +120,18 @@ static const struct fields_field module_fields[] = {
             "variables; namespace: all routes share one"},
     BOOL_FIELD("background", NULL, module.background, .output = FIELDS_OMIT_EMPTY, .since = 13,
                .doc = "its timers outlive their request, and end with the module's instance"),
+    BOOL_FIELD("workersMode", "workers_mode", module.is_worker, .output = FIELDS_OMIT_EMPTY,
+               .since = 15,
+               .doc = "runs the module as Cloudflare Workers would: with bindings, the service "
+                      "worker syntax and CF-Connecting-IP"),
+    {.name = "bindings",
+     .type = FIELDS_JSON,
+     .output = FIELDS_OMIT_EMPTY,
+     AT(module.bindings),
+     .shape = &module_bindings_shape,
+     .since = 15,
+     .doc = "with workersMode: the members of env by name, each {value}, {kv}, {service}, "
+            "{hyperdrive} or {assets}"},
     MODULE_LIMIT_FIELD("cpu", "limits.cpu_ms", cpu_ns, FIELDS_DURATION, NS_PER_HOUR,
                        "CPU time limit of one call; 0: limits.module_cpu_ms"),
     MODULE_LIMIT_FIELD("wall", "limits.wall_ms", wall_ns, FIELDS_DURATION, NS_PER_HOUR,

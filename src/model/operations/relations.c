@@ -134,6 +134,12 @@ static void check_schedules(struct field_rules *r, const struct model_module *m)
                            "cannot be set on a canary: scheduled runs use the stable module");
 }
 
+static void check_workers_mode(struct field_rules *r, const struct model_module *m)
+{
+    if (m->bindings != NULL && !m->is_worker)
+        field_rules_report(r, "bindings", "has no effect without workersMode");
+}
+
 static const char *text_of(const struct model_resource *r, const struct fields_field *f)
 {
     return *(char *const *)(const void *)((const char *)r + f->offset);
@@ -320,6 +326,7 @@ bool relations_check(const struct model_resource *r, const char *base,
     } else if (r->kind == MODEL_MODULE) {
         check_canary(&rules, &r->module);
         check_schedules(&rules, &r->module);
+        check_workers_mode(&rules, &r->module);
     } else if (r->kind == MODEL_LISTENER) {
         check_listener(&rules, &r->listener);
     } else if (r->kind == MODEL_DOMAIN) {

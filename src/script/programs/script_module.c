@@ -39,17 +39,19 @@ void script_module_init(struct script_module *u, const struct model_module *m,
     const struct model_module_limits *overrides = &m->limits;
     const uint64_t factor = server->raise_max > 0 ? server->raise_max : 1;
     const struct script_limits *s = server;
+    /* Cloudflare has no wall time limit, and allows more subrequests. */
+    const uint64_t raised = m->is_worker ? factor : 1;
     struct script_limits l = *server;
     l.cpu_ms = clamp_limit(m, "cpu", (int64_t)model_ns_to_ms(overrides->cpu_ns), s->cpu_ms,
                            cpu_ceiling(s, factor));
     const bool bounds_work = json_is_true(json_object_get(m->compiled, "boundsWork"));
     if (bounds_work)
         l.cpu_ms = cpu_ceiling(s, factor);
-    l.wall_ms = clamp_limit(m, "wall", (int64_t)model_ns_to_ms(overrides->wall_ns), s->wall_ms,
-                            s->wall_ms * factor);
+    l.wall_ms = clamp_limit(m, "wall", (int64_t)model_ns_to_ms(overrides->wall_ns),
+                            s->wall_ms * raised, s->wall_ms * factor);
     l.body_max = (size_t)clamp_limit(m, "body", overrides->body, s->body_max, s->body_max * factor);
-    l.fetches =
-        (uint32_t)clamp_limit(m, "fetches", overrides->fetches, s->fetches, s->fetches * factor);
+    l.fetches = (uint32_t)clamp_limit(m, "fetches", overrides->fetches, s->fetches * raised,
+                                      s->fetches * factor);
     l.timers = (uint32_t)clamp_limit(m, "timers", overrides->timers, s->timers, s->timers * factor);
     l.log_rate =
         (uint32_t)clamp_limit(m, "logRate", overrides->log_rate, s->log_rate, s->log_rate * factor);

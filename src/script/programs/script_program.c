@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "base/time_units.h"
 #include "codec/json/json.h"
+#include "codec/json/json_hash.h"
 #include "model/modules/guard_modules.h"
 #include "model/modules/module_options.h"
 #include "model/modules/module_source.h"
@@ -52,17 +53,39 @@ static JSValueRef imports_of(JSContextRef ctx, const json_t *compiled)
     return v;
 }
 
+/* Returns a boolean member of the compiled form. */
+static bool compiled_flag(const struct model_module *m, const char *what)
+{
+    return json_is_true(json_object_get(m->compiled, what));
+}
+
+static bool exports(const struct model_module *m, struct str name)
+{
+    return policies_rules_contains(json_object_get(m->compiled, "exports"), name);
+}
+
+/* Opens the function that gives a Worker its own globals (js/runtime/workers/scope.ts). Only the
+ * service worker syntax needs "with", which slows the lookup of each global. */
+static const char *scope_of(const struct model_module *m)
+{
+    if (!m->is_worker)
+        return "";
+    return exports(m, STR("default")) ? "({ addEventListener, navigator, process }) => { return "
+                                      : "($scope) => { with ($scope) return ";
+}
+
 /* Evaluates the module's code as a function expression under url. The runtime library accounts for
  * the extra first line. A module with background timers gets its own timer functions first. */
-static JSValueRef wrap(JSContextRef ctx, struct str js, bool waits, bool has_background,
-                       struct str url, JSValueRef *exception)
+static JSValueRef wrap(JSContextRef ctx, const struct model_module *m, struct str url,
+                       JSValueRef *exception)
 {
-    const char *timers = has_background ? "(setTimeout, setInterval, setImmediate) => " : "";
+    const char *timers = m->background ? "(setTimeout, setInterval, setImmediate) => " : "";
     struct buf text;
     buf_init(&text, WRAPPED_MAX);
-    if (!buf_addf(&text, "%s(%sfunction (exports, require, module, console) {\n", timers,
-                  waits ? "async " : "") ||
-        !buf_add(&text, js) || !buf_addf(&text, "\n})")) {
+    if (!buf_addf(&text, "%s%s(%sfunction (exports, require, module, console) {\n", scope_of(m),
+                  timers, compiled_flag(m, "waits") ? "async " : "") ||
+        !buf_add(&text, json_text_member(m->compiled, "js")) ||
+        !buf_addf(&text, "\n})%s", m->is_worker ? "}" : "")) {
         buf_finish(&text);
         return jsvalue_throw(ctx, exception, "the compiled code is larger than %d bytes",
                              WRAPPED_MAX);
@@ -77,10 +100,14 @@ static JSValueRef wrap(JSContextRef ctx, struct str js, bool waits, bool has_bac
     return v;
 }
 
-/* Returns a boolean member of the compiled form. */
-static bool compiled_flag(const struct model_module *m, const char *what)
+/* Returns the JSON of the bindings in Workers mode, else "". */
+static JSValueRef bindings_of(JSContextRef ctx, const struct model_module *m)
 {
-    return json_is_true(json_object_get(m->compiled, what));
+    char *text = json_dumps(m->bindings, JSON_COMPACT);
+    const char *none = m->is_worker ? "{}" : "";
+    const JSValueRef v = jsvalue_text(ctx, str_of(text != NULL ? text : none));
+    free(text);
+    return v;
 }
 
 static bool add_module(struct script_program *p, struct vm_entry *e, const struct model_module *m,
@@ -101,6 +128,7 @@ static bool add_module(struct script_program *p, struct vm_entry *e, const struc
         JSValueMakeBoolean(ctx, u->has_background),
         JSValueMakeBoolean(ctx, u->code->wasm != NULL),
         JSValueMakeNumber(ctx, u->role),
+        bindings_of(ctx, m),
     };
     return vm_entry_call(e, REALM_ADD_MODULE, ARRAY_LEN(argv), argv) != NULL;
 }
@@ -112,9 +140,7 @@ static bool add_code(struct script_program *p, struct vm_entry *e, const struct 
     char url[512];
     (void)snprintf(url, sizeof(url), "dgate:%llu/%s", (unsigned long long)p->number, m->name);
     e->exception = NULL;
-    const JSValueRef wrapper =
-        wrap(ctx, json_text_member(m->compiled, "js"), compiled_flag(m, "waits"),
-             p->modules[index].has_background, str_of(url), &e->exception);
+    const JSValueRef wrapper = wrap(ctx, m, str_of(url), &e->exception);
     if (e->exception != NULL)
         return false;
     const JSValueRef argv[] = {
@@ -304,11 +330,6 @@ static bool is_tracked(const struct model_module *m)
 static bool mentions(const struct model_module *m, struct str name)
 {
     return str_contains(json_text_member(m->compiled, "js"), name);
-}
-
-static bool exports(const struct model_module *m, struct str name)
-{
-    return policies_rules_contains(json_object_get(m->compiled, "exports"), name);
 }
 
 static bool imports_library(const struct model_module *m)
@@ -577,6 +598,11 @@ uint64_t script_program_fingerprint(const struct model_route *route,
         h = hash_bytes(h, m->payload != NULL ? str_of(m->payload)
                                              : json_text_member(m->compiled, "js"));
         h = hash_bytes(h, limits);
+        if (m->is_worker) {
+            char bindings[JSON_HASH_SIZE];
+            json_hash_value(m->bindings != NULL ? m->bindings : json_null(), bindings);
+            h = hash_bytes(h, str_of(bindings));
+        }
         h = hash_bytes(h + (uint64_t)m->api + ((uint64_t)m->scope << 8) +
                            ((uint64_t)m->background << 16),
                        STR(""));

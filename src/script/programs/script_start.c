@@ -205,6 +205,9 @@ void script_start_queue(struct script_program *p, const struct model_module *con
         if (modules[i]->version_of != NULL)
             s->queued[i].version_of = mem_strdup(modules[i]->version_of);
         s->queued[i].compiled = json_incref(modules[i]->compiled);
+        s->queued[i].background = modules[i]->background;
+        s->queued[i].is_worker = modules[i]->is_worker;
+        s->queued[i].bindings = json_incref(modules[i]->bindings);
     }
     /* The run is in a call, so that on_done() learns if the realm is abandoned meanwhile. */
     s->run->calling = true;
@@ -225,6 +228,7 @@ void script_start_destroy(struct script_start *s)
         free(s->queued[i].name);
         free(s->queued[i].version_of);
         json_decref(s->queued[i].compiled);
+        json_decref(s->queued[i].bindings);
     }
     free(s->queued);
     free(s);

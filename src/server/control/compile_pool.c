@@ -514,9 +514,10 @@ void compile_pool_try_load(struct compile_pool *p, const struct model_module *m,
     struct model_ref ref = {.kind = MODEL_MODULE, .ns = str_of(m->ns), .name = str_of(m->name)};
     model_ref_label(&ref, j->name);
     submit(p, ref.ns, j,
-           json_pack("{s:I, s:o, s:o, s:{s:s, s:s, s:I, s:b, s:O}}", "id", (json_int_t)j->id,
-                     "config", trial_config_of(c), "environment", script_setup_environment(c),
-                     "module", "name", m->name, "namespace", m->ns, "cpu",
-                     (json_int_t)m->limits.cpu_ns, "background", (int)m->background, "compiled",
+           json_pack("{s:I, s:o, s:o, s:{s:s, s:s, s:I, s:b, s:b, s:O*, s:O}}", "id",
+                     (json_int_t)j->id, "config", trial_config_of(c), "environment",
+                     script_setup_environment(c), "module", "name", m->name, "namespace", m->ns,
+                     "cpu", (json_int_t)m->limits.cpu_ns, "background", (int)m->background,
+                     "workersMode", (int)m->is_worker, "bindings", m->bindings, "compiled",
                      m->compiled));
 }

@@ -114,7 +114,7 @@ const kinds = {
         [/^sticky/, { 'sticky.cookie': 'server' }],
         [/^tls(Cert|Key|SubjectNames)/, { tlsCert: pem.cert, tlsKey: pem.key }],
     ]],
-    module: () => [{}, [[/^(versionOf|share|header|cookie|max|on[A-Z])/, { versionOf: 'other', share: 5 }]]],
+    module: () => [{}, [[/^(versionOf|share|header|cookie|max|on[A-Z])/, { versionOf: 'other', share: 5 }], [/^bindings/, { workersMode: true }]]],
     domain: () => [{ patterns: ['sample.example'] }, [[/^(cert|key)$/, { cert: pem.cert, key: pem.key }], [/^client/, { clientCa: ca.cert }], [/^dns01/, { acme: true, 'dns01.name': 'other' }]]],
     listener: () => [{ port, namespaces: ['default'] }, [
         [/^(cert|key|client)/, { protocol: 'https', cert: pem.cert, key: pem.key, clientCa: ca.cert }],
@@ -132,6 +132,7 @@ const samples = () => [
     [/(tls|client)Ca$/, ca.cert],
     [/^moduleOptions/, { other: { id: BIG, none: null } }],
     [/^guards/, [{ name: 'guard', options: { id: BIG } }]],
+    [/^bindings/, { LIMIT: { value: BIG } }],
     [/^rateLimits/, { plan: { windows: ['5/1h'] } }],
     [/^when\.(?!clients)/, { sample: 'yes' }],
     [/^certFrom/, 'secure'],

@@ -96,6 +96,7 @@ const FORMATS = {
     12: ['route/default/office', { when: { clients: ['10.0.0.0/8'] }, policies: { errorPages: { html: { '5xx': '<h1>Closed</h1>' } } } }],
     13: ['namespace/stock', { allowedSockets: ['db.internal:5432'] }],
     14: ['route/default/billing', { policies: { headers: { request: { secrets: [{ name: 'X-Token', secret: 'billing', services: ['stock'] }] } } } }],
+    15: ['module/default/links', { workersMode: true, bindings: { OPEN: { value: false }, LINKS: { kv: 'links' } } }],
 };
 for (const format of Object.keys(FORMATS)) {
     test(`a store of format ${format} opens whole`, () => withHome(async (home) => {

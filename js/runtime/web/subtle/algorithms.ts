@@ -1,5 +1,6 @@
 // Algorithm names and parameters of crypto.subtle.
 
+import { workersMode } from "../../workers_hook";
 import { Curve, HashAlgorithm, KeyKind } from "../../host";
 import { domException } from "../dom_exception";
 
@@ -117,7 +118,7 @@ function needsHash(operation: string, name: string): boolean {
 
 // The registered name and the parameters of an algorithm ("normalize an algorithm").
 export function normalize(operation: string, algorithm: unknown): Algorithm {
-    const given = nameOf(algorithm);
+    const given = workersMode()?.algorithmName(nameOf(algorithm)) ?? nameOf(algorithm);
     const supported = NAMES[operation] as readonly string[];
     const name = supported.find((n) => n.toLowerCase() === given.toLowerCase());
     if (name === undefined)

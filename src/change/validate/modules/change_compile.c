@@ -8,6 +8,7 @@
 #include "codec/base64.h"
 #include "codec/json/json.h"
 #include "model/modules/canary_settings.h"
+#include "model/modules/module_bindings.h"
 #include "model/modules/module_source.h"
 #include "model/modules/module_wasm.h"
 #include "model/policies/policies.h"
@@ -94,6 +95,8 @@ static void on_compiled(void *user, json_t *json, struct model_problems *problem
         canary_settings_keep_mark(*compiled_form_of(e), json);
         json_decref(*compiled_form_of(e));
         *compiled_form_of(e) = json;
+        if (e->ref.kind == MODEL_MODULE)
+            module_bindings_adapt_compiled(&e->resource->module);
         check_scheduled(c, e);
         check_wasm_size(c, e);
         if (is_larger(json, options->compiled_max)) {

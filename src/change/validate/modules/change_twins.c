@@ -32,7 +32,8 @@ const struct model_module *change_twins_find(const struct change_twins *t,
     const struct twin *twin = twin_of(t, m);
     const struct model_module *other = twin != NULL ? twin->module : NULL;
     const bool is_alike = other != NULL && other->type == m->type && other->api == m->api &&
-                          other->limits.cpu_ns == m->limits.cpu_ns;
+                          other->limits.cpu_ns == m->limits.cpu_ns && !other->is_worker &&
+                          !m->is_worker;
     return is_alike ? other : NULL;
 }
 

@@ -1,0 +1,14 @@
+/* Bindings of a module in Workers mode: the members of its env, by name. Each has exactly one of
+ * value, kv, service, hyperdrive and assets. js/shared/bindings.ts has their types. */
+#ifndef MODEL_MODULES_MODULE_BINDINGS_H
+#define MODEL_MODULES_MODULE_BINDINGS_H
+
+#include "model/fields/fields.h"
+
+extern const struct fields_shape module_bindings_shape;
+
+/* Adapts a new compiled form to Workers mode, if the module has it. The targets of service bindings
+ * become imports, and so libraries of the module's routes. */
+void module_bindings_adapt_compiled(const struct model_module *m);
+
+#endif
