@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <malloc.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -69,6 +70,16 @@ static void join_log_tap(void)
     (void)unsetenv(PROCESS_SLOT_LOG_TAP);
 }
 
+/* Only control applies the file's resources. The other children read the store. */
+static void drop_resources(struct config *c)
+{
+    json_decref(c->init_resources);
+    json_decref(c->origins);
+    c->init_resources = json_null();
+    c->origins = NULL;
+    (void)malloc_trim(0); /* also merges the small chunks, which would scatter later allocations */
+}
+
 static int run_child(const char *text)
 {
     struct launch_child identity = {0};
@@ -81,6 +92,8 @@ static int run_child(const char *text)
         (void)fprintf(stderr, "dgate-server: --role is for internal use only\n");
         return EXIT_FAILURE;
     }
+    if (identity.role != LAUNCH_CONTROL)
+        drop_resources(l.config);
     offline_mode_inherit();
     char name[24];
     if (identity.role == LAUNCH_WORKER)
