@@ -4,7 +4,10 @@
 
 #include <assert.h>
 #include <brotli/encode.h>
+#include <isa-l/igzip_lib.h>
+#include <stdalign.h>
 #include <stdlib.h>
+#include <string.h>
 #include <zlib.h>
 #include <zstd.h>
 
@@ -25,8 +28,14 @@ enum {
     OUTPUT_CHUNK = 16 * 1024, /* output bytes per library call */
 };
 
+struct isal {
+    struct isal_zstream stream;
+    alignas(max_align_t) uint8_t level_buffer[ISAL_DEF_LVL1_SMALL];
+};
+
 struct compressor {
     z_stream z;
+    struct isal *isal;      /* NULL unless it replaces z */
     BrotliEncoderState *br; /* NULL unless br */
     ZSTD_CCtx *zstd;        /* NULL unless zstd */
     /* Allocates the library state lazily, on the first run; NULL afterwards. */
@@ -61,6 +70,20 @@ static void init_deflate(struct compressor *c, int64_t length)
 static void init_deflate_raw(struct compressor *c, int64_t length)
 {
     init_zlib(c, length, -1, 0);
+}
+
+static void init_isal(struct compressor *c, int64_t length)
+{
+    (void)length;
+    c->isal = malloc(sizeof(*c->isal)); /* not zeroed: a small body touches little of it */
+    if (c->isal == NULL)
+        abort();
+    struct isal_zstream *z = &c->isal->stream;
+    isal_deflate_init(z);
+    z->gzip_flag = IGZIP_GZIP;
+    z->level = 1;
+    z->level_buf = c->isal->level_buffer;
+    z->level_buf_size = sizeof(c->isal->level_buffer);
 }
 
 static void init_brotli(struct compressor *c, int64_t length)
@@ -107,6 +130,14 @@ struct compressor *compressor_create(struct str coding, int64_t length)
     return NULL;
 }
 
+struct compressor *compressor_create_fast(struct str coding, int64_t length)
+{
+    struct compressor *c = compressor_create(coding, length);
+    if (c != NULL && c->init == init_gzip)
+        c->init = init_isal;
+    return c;
+}
+
 void compressor_destroy(struct compressor *c)
 {
     if (c == NULL)
@@ -115,12 +146,14 @@ void compressor_destroy(struct compressor *c)
         BrotliEncoderDestroyInstance(c->br);
     else if (c->zstd != NULL)
         (void)ZSTD_freeCCtx(c->zstd);
+    else if (c->isal != NULL)
+        free(c->isal);
     else
         (void)deflateEnd(&c->z);
     free(c);
 }
 
-static bool run_gzip(struct compressor *c, struct str in, enum compressor_mode until,
+static bool run_zlib(struct compressor *c, struct str in, enum compressor_mode until,
                      struct buf *out)
 {
     static const int flushes[] = {Z_NO_FLUSH, Z_SYNC_FLUSH, Z_FINISH};
@@ -135,6 +168,28 @@ static bool run_gzip(struct compressor *c, struct str in, enum compressor_mode u
         (void)deflate(&c->z, flushes[until]);
         buf_added(out, OUTPUT_CHUNK - c->z.avail_out);
     } while (c->z.avail_out == 0);
+    return true;
+}
+
+static bool run_isal(struct compressor *c, struct str in, enum compressor_mode until,
+                     struct buf *out)
+{
+    struct isal_zstream *z = &c->isal->stream;
+    const char *from = in.len > 0 ? in.p : "";
+    memcpy(&z->next_in, &from, sizeof(from)); /* it lacks const, but is only read */
+    z->avail_in = (uint32_t)in.len;
+    z->flush = until == COMPRESSOR_FLUSH ? SYNC_FLUSH : NO_FLUSH;
+    z->end_of_stream = until == COMPRESSOR_END;
+    do {
+        char *to = buf_reserve(out, OUTPUT_CHUNK);
+        if (to == NULL)
+            return false;
+        z->next_out = (uint8_t *)to;
+        z->avail_out = OUTPUT_CHUNK;
+        if (isal_deflate(z) != COMP_OK)
+            abort(); /* invalid settings */
+        buf_added(out, OUTPUT_CHUNK - z->avail_out);
+    } while (z->avail_out == 0 || z->avail_in > 0);
     return true;
 }
 
@@ -185,7 +240,9 @@ bool compressor_run(struct compressor *c, struct str in, enum compressor_mode un
     if (c->init != NULL)
         c->init(c, c->length);
     c->init = NULL;
+    if (c->isal != NULL)
+        return run_isal(c, in, until, out);
     if (c->br != NULL)
         return run_brotli(c, in, until, out);
-    return c->zstd != NULL ? run_zstd(c, in, until, out) : run_gzip(c, in, until, out);
+    return c->zstd != NULL ? run_zstd(c, in, until, out) : run_zlib(c, in, until, out);
 }

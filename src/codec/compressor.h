@@ -10,6 +10,10 @@ struct compressor;
  * expected input size, or -1 if unknown; small bodies use less memory. */
 struct compressor *compressor_create(struct str coding, int64_t length);
 
+/* Likewise, but gzip uses ISA-L in place of zlib. Its bytes may depend on the CPU, so do not hash
+ * or compare them. */
+struct compressor *compressor_create_fast(struct str coding, int64_t length);
+
 /* c may be NULL. */
 void compressor_destroy(struct compressor *c);
 

@@ -405,7 +405,7 @@ void admin_metrics_reply(struct admin_request *rq, struct str first)
     buf_init(&m->text, CHUNK_MAX);
     buf_init(&m->compressed, 2 * (size_t)CHUNK_MAX);
     if (accept_encoding_quality(&rq->x->request->headers, STR("gzip")) > 0)
-        m->gzip = compressor_create(STR("gzip"), -1);
+        m->gzip = compressor_create_fast(STR("gzip"), -1);
     const bool ok = buf_add(&m->text, first);
     assert(ok);
     rq->metrics = m;

@@ -118,7 +118,7 @@ static bool begin(struct proxy_request *r, struct http_head *head, struct str co
     c->filter =
         (struct proxy_filter){.write = on_write, .flush = on_flush, .trailers = on_trailers};
     c->variants = variants;
-    c->compressor = compressor_create(coding, length);
+    c->compressor = compressor_create_fast(coding, length);
     c->has_length = length != HTTP_LENGTH_UNKNOWN;
     buf_init(&c->out, OUTPUT_MAX);
     proxy_policy_add_filter(r, &c->filter);

@@ -96,6 +96,60 @@ static void test_flushed_chunk_is_decodable(void **state)
     }
 }
 
+static uint32_t next_random(uint32_t *seed)
+{
+    *seed = *seed * 1103515245 + 12345;
+    return *seed >> 8;
+}
+
+/* As in the compress policy, chunks have up to 64 KiB and expire after the call. */
+static void check_fast_gzip(struct str body, uint32_t *seed)
+{
+    static char back[BODY_SIZE + 1];
+    static char chunk[65536];
+    struct compressor *c = compressor_create_fast(STR("gzip"), -1);
+    struct content_coding *d = content_coding_create(STR("gzip"));
+    struct buf out;
+    buf_init(&out, 4 * sizeof(chunk));
+    enum compressor_mode until = COMPRESSOR_MORE;
+    for (size_t at = 0, decoded = 0; until != COMPRESSOR_END;) {
+        const size_t most = sizeof(chunk) >> next_random(seed) % 12;
+        const size_t wanted = next_random(seed) % most;
+        const size_t n = wanted < body.len - at ? wanted : body.len - at;
+        memcpy(chunk, body.p + at, n);
+        at += n;
+        until = (enum compressor_mode)(next_random(seed) % (at < body.len ? 2 : 3));
+        assert_true(compressor_run(c, (struct str){chunk, n}, until, &out));
+        memset(chunk, 0, n);
+        struct str in = buf_str(&out);
+        size_t produced = 0;
+        const enum content_coding_result result =
+            content_coding_run(d, &in, back + decoded, sizeof(back) - decoded, &produced);
+        assert_int_equal(result,
+                         until == COMPRESSOR_END ? CONTENT_CODING_DONE : CONTENT_CODING_MORE);
+        decoded += produced;
+        assert_true(until == COMPRESSOR_MORE || decoded == at);
+        buf_clear(&out);
+    }
+    assert_memory_equal(back, body.p, body.len);
+    content_coding_destroy(d);
+    compressor_destroy(c);
+    buf_finish(&out);
+}
+
+static void test_fast_gzip(void **state)
+{
+    (void)state;
+    static char body[BODY_SIZE];
+    uint32_t seed = 1;
+    for (unsigned round = 0; round < 90; round++) {
+        const size_t len = round < 9 ? round : next_random(&seed) % BODY_SIZE;
+        for (size_t i = 0; i < len; i++)
+            body[i] = (char)(next_random(&seed) >> 16 >> round % 9);
+        check_fast_gzip((struct str){body, len}, &seed);
+    }
+}
+
 static void test_unsupported_codings(void **state)
 {
     (void)state;
@@ -109,6 +163,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_round_trip),
         cmocka_unit_test(test_zstd),
+        cmocka_unit_test(test_fast_gzip),
         cmocka_unit_test(test_flushed_chunk_is_decodable),
         cmocka_unit_test(test_unsupported_codings),
     };
