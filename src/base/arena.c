@@ -84,7 +84,8 @@ void arena_finish(struct arena *a)
 
 static struct arena_chunk *__attribute__((noinline)) add_chunk(struct arena *a, size_t size)
 {
-    const bool dedicated = !MEM_RECYCLE || size > CHUNK_SIZE;
+    /* An arena that cannot fill a chunk takes only what it uses. */
+    const bool dedicated = !MEM_RECYCLE || size > CHUNK_SIZE || a->limit < CHUNK_SIZE;
     a->chunks = chunk_create(dedicated ? size : CHUNK_SIZE, a->chunks);
     return a->chunks;
 }

@@ -23,7 +23,7 @@
 #include "http/exchange_impl.h"
 #include "http/h1_head.h"
 
-enum { READS_PER_TURN = 4, SPARES_MAX = 256, LARGE_HEAD = 8000 };
+enum { READS_PER_TURN = 4, SPARES_MAX = 256, LARGE_HEAD = 8000, SMALL_HEAD = 3072 };
 
 enum step { STEP_WAIT, STEP_HEAD, STEP_BODY };
 
@@ -148,6 +148,7 @@ static void release(struct h1_call *c)
     http_wire_finish(&c->staging);
     ilist_remove(&c->each);
     exchange_impl_done(&c->x);
+    arena_finish(&c->upgrade);
     if (MEM_RECYCLE && shared->spare_count < SPARES_MAX) {
         shared->spare_count++;
         ilist_push_front(&shared->spares, &c->node);
@@ -271,8 +272,22 @@ static enum turn step_wait(struct h1_call *c)
     return c->has_fault ? fail(c, c->fault, c->fault_detail) : PARKED;
 }
 
+/* A tunnel keeps its head for hours, so the head moves to an arena without spare space. */
+static void compact_head(struct h1_call *c)
+{
+    struct arena small;
+    arena_init(&small, SMALL_HEAD);
+    if (http_head_copy(&small, &c->head.head, &c->head.head)) {
+        arena_finish(&c->upgrade);
+        c->upgrade = small;
+    } else {
+        arena_finish(&small);
+    }
+}
+
 static void start_tunnel(struct h1_call *c)
 {
+    compact_head(c);
     c->tunnel = true;
     c->out.framing = HTTP1_TUNNEL;
     c->x.end_sent = false;
@@ -565,6 +580,10 @@ struct h1_call *h1_call_create(struct h1_call_shared *shared, const struct http_
     c->post.done = on_posted;
     c->method = http_head_method_kind(head->method);
     c->reader = (struct http1_reader){.limits = &shared->options->limits, .arena = &c->x.arena};
+    if (head->upgrade.len > 0) {
+        arena_init(&c->upgrade, shared->options->request_memory);
+        c->reader.arena = &c->upgrade;
+    }
     http_wire_init(&c->staging, shared->pool, 1);
     c->wire = &c->staging;
 

@@ -70,7 +70,8 @@ struct h1_call {
     enum exchange_reset_code fault;
     const char *fault_detail;
     size_t credit;
-    struct str method; /* only what matters for parsing the response */
+    struct str method;    /* only what matters for parsing the response */
+    struct arena upgrade; /* holds the response head if the request asks for an upgrade */
     struct http1_reader reader;
     struct http1_head head;
     struct http1_body body;
