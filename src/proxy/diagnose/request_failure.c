@@ -98,13 +98,23 @@ static const char *source_of(const struct proxy_request *r)
     return r->route == NULL && code <= PROXY_CODE_PATH_MATCH_LIMIT ? "router" : "gateway";
 }
 
+/* These come in floods, so the usual cases avoid set_reason(). */
 static void describe_rate_limit(const struct proxy_request *r, struct request_failure *f)
 {
     const struct model_route *route = r->route != NULL ? r->route->model : NULL;
     if (route == NULL) {
-        set_reason(f, "too many requests: the client exceeded proxy.rate_limit");
+        f->entry.reason = STR("too many requests: the client exceeded proxy.rate_limit");
     } else if (route->rates.windows.n > 0 || route->rates.shared.n > 0) {
-        set_reason(f, "too many requests: one of the route's rate limits is used up");
+        f->entry.reason = STR("too many requests: one of the route's rate limits is used up");
+    } else if (route->rate_period_ns % NS_PER_S == 0) {
+        char digits[STR_DIGITS_MAX];
+        char *at = f->reason;
+        (void)str_copy_to(&at, STR("too many requests: the route's rate limit is "));
+        (void)str_copy_to(&at, str_from_u64((uint64_t)route->rate_limit, digits));
+        (void)str_copy_to(&at, STR(" per "));
+        (void)str_copy_to(&at, str_from_u64((uint64_t)route->rate_period_ns / NS_PER_S, digits));
+        (void)str_copy_to(&at, STR(" s"));
+        f->entry.reason = (struct str){f->reason, (size_t)(at - f->reason)};
     } else {
         set_reason(f, "too many requests: the route's rate limit is %lld per %g s",
                    (long long)route->rate_limit, (double)route->rate_period_ns / NS_PER_S);
