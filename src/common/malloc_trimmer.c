@@ -5,6 +5,7 @@
 
 #include "base/container.h"
 #include "base/time_units.h"
+#include "io/tick.h"
 
 /* Thresholds: an idle process is not trimmed. Heavy allocation or freeing exceeds one of them. */
 enum { BUSY_CPU_US = 20000, BUSY_PAGE_FAULTS = 1024 };
@@ -29,9 +30,11 @@ static void on_timer(struct timeout *t)
     if (is_active || m->was_active) {
         (void)malloc_trim(0);
         m->trimmed = activity_now();
+        timeout_set_from_now(t, m->interval_ms);
+    } else {
+        tick_set(t, m->interval_ms);
     }
     m->was_active = is_active;
-    timeout_set_from_now(t, m->interval_ms);
 }
 
 void malloc_trimmer_init(struct malloc_trimmer *m, struct loop *loop, uint64_t interval_ms)

@@ -9,10 +9,17 @@
 #include "base/now.h"
 #include "base/time_units.h"
 #include "base/vec.h"
-#include "io/timeout.h"
+#include "io/doorbell.h"
+#include "io/tick.h"
 #include "journal/journal_filter.h"
 
-enum { READ_INTERVAL_MS = 50, FIND_CPU_MS = 100, FIND_CHECK_INTERVAL = 64, KEY_SIZE = 2 * 256 + 2 };
+enum {
+    READ_INTERVAL_MS = 50,
+    IDLE_INTERVAL_MS = 500, /* for workers of earlier releases, which do not ring */
+    FIND_CPU_MS = 100,
+    FIND_CHECK_INTERVAL = 64,
+    KEY_SIZE = 2 * 256 + 2,
+};
 
 struct entry {
     struct ilist_node node;        /* in journal.entries, oldest first */
@@ -36,6 +43,8 @@ struct module {
 struct journal {
     struct journal_options options;
     struct timeout timer;
+    struct doorbell *doorbell;        /* NULL: the timer never slows down */
+    uint64_t polled;                  /* newest, when the timer last fired */
     struct node_logs_reader *readers; /* one per ring */
     struct hmap modules;
     struct ilist entries;
@@ -49,8 +58,18 @@ struct journal {
 static void on_timer(struct timeout *t)
 {
     struct journal *j = container_of(t, struct journal, timer);
+    const bool is_idle = j->doorbell != NULL && node_logs_newest(j->options.logs) == j->polled;
+    if (is_idle)
+        node_logs_arm(j->options.logs);
     journal_read(j);
-    timeout_set(&j->timer, READ_INTERVAL_MS);
+    j->polled = j->newest;
+    tick_set(&j->timer, is_idle ? IDLE_INTERVAL_MS : READ_INTERVAL_MS);
+}
+
+static void on_doorbell(void *user)
+{
+    struct journal *j = user;
+    tick_set(&j->timer, READ_INTERVAL_MS);
 }
 
 struct journal *journal_create(struct loop *loop, const struct journal_options *options)
@@ -64,6 +83,7 @@ struct journal *journal_create(struct loop *loop, const struct journal_options *
     ilist_init(&j->followers);
     timeout_init(&j->timer, loop, on_timer);
     timeout_set(&j->timer, 0);
+    j->doorbell = doorbell_create(loop, node_logs_doorbell(options->logs), on_doorbell, j);
     return j;
 }
 
@@ -245,6 +265,7 @@ void journal_destroy(struct journal *j)
         drop(j, container_of(j->entries.head.next, struct entry, node));
     hmap_finish(&j->modules);
     fair_pool_finish(&j->bytes_by_ns);
+    doorbell_destroy(j->doorbell);
     timeout_finish(&j->timer);
     free(j->readers);
     free(j);

@@ -11,6 +11,7 @@
 #include "base/now.h"
 #include "base/time_units.h"
 #include "base/utf8.h"
+#include "io/doorbell.h"
 
 enum { RING_BYTES = 256 * 1024, ALIGNMENT = 8 };
 
@@ -44,7 +45,10 @@ struct ring {
 struct node_logs_table {
     _Atomic uint64_t newest;
     _Atomic uint64_t exported;
-    char unused[48];
+    /* These two fill what is padding in earlier releases. */
+    _Atomic uint32_t doorbell;
+    _Atomic uint32_t is_armed;
+    char unused[40];
     struct ring rings[];
 };
 
@@ -87,6 +91,17 @@ uint64_t node_logs_exported(const struct node_logs *l)
 void node_logs_set_exported(struct node_logs *l, uint64_t number)
 {
     atomic_store(&l->table->exported, number);
+}
+
+_Atomic uint32_t *node_logs_doorbell(struct node_logs *l)
+{
+    return &l->table->doorbell;
+}
+
+void node_logs_arm(struct node_logs *l)
+{
+    atomic_store(&l->table->is_armed, 1);
+    atomic_thread_fence(memory_order_seq_cst);
 }
 
 static void put(struct ring *r, uint64_t at, const void *p, size_t n)
@@ -173,7 +188,9 @@ void node_logs_write(struct node_logs *l, uint32_t slot, const struct node_logs_
         at += head.lengths[i];
     }
     atomic_store_explicit(&r->count, head.count, memory_order_relaxed);
-    atomic_store_explicit(&r->end, begin + head.size, memory_order_release);
+    atomic_store(&r->end, begin + head.size);
+    if (atomic_load(&l->table->is_armed) != 0 && atomic_exchange(&l->table->is_armed, 0) != 0)
+        doorbell_ring(&l->table->doorbell);
 }
 
 static void unpack(const struct record *head, const char *bytes, struct node_logs_line *ret)

@@ -65,6 +65,11 @@ uint64_t node_logs_newest(const struct node_logs *l);
 uint64_t node_logs_exported(const struct node_logs *l);
 void node_logs_set_exported(struct node_logs *l, uint64_t number);
 
+/* After node_logs_arm(), the next line rings the doorbell (io/doorbell.h), unless an earlier release
+ * writes it. Arm first, then read, so that no line is missed. */
+_Atomic uint32_t *node_logs_doorbell(struct node_logs *l);
+void node_logs_arm(struct node_logs *l);
+
 /* Read position in a ring. A zeroed reader starts at the oldest line. */
 struct node_logs_reader {
     uint64_t at;

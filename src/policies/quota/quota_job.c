@@ -12,7 +12,7 @@
 #include "config/config.h"
 #include "engine/engine.h"
 #include "engine/job.h"
-#include "io/timeout.h"
+#include "io/tick.h"
 #include "model/model.h"
 #include "node/node_segment.h"
 #include "process/worker_links.h"
@@ -65,7 +65,7 @@ static void on_timer(struct timeout *t)
     if (j->is_flushing)
         return;
     j->is_flushing = true;
-    timeout_set(&j->timer, INTERVAL_MS);
+    tick_set(&j->timer, INTERVAL_MS);
     quota_store_flush(&j->s, on_flushed, j);
 }
 

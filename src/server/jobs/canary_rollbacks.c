@@ -11,7 +11,7 @@
 #include "base/time_units.h"
 #include "change/kv/system_entries.h"
 #include "engine/job.h"
-#include "io/timeout.h"
+#include "io/tick.h"
 #include "node/node_canaries.h"
 #include "node/node_segment.h"
 #include "node/node_slots.h"
@@ -116,7 +116,7 @@ static void on_timeout(struct timeout *t)
     }
     if (j->needs_pass || j->rollbacks != node_canaries_rollbacks(j->table))
         run_pass(j, j->writes == 0);
-    timeout_set(t, POLL_MS);
+    tick_set(t, POLL_MS);
 }
 
 static void follow_entry(struct job *j, struct str key, struct str name)

@@ -525,3 +525,17 @@ void process_slot_watch(struct process_slot *k, uint64_t now_ns)
         }
     }
 }
+
+/* A sleeping worker has a heartbeat in the future, but may wake and hang at any time. */
+uint64_t process_slot_watch_due_ns(const struct process_slot *k, uint64_t now_ns)
+{
+    const struct process_slot_process *p = k->now;
+    if (p == NULL || k->next != NULL || k->old != NULL)
+        return 0;
+    if (k->role == LAUNCH_CONTROL)
+        return p->blocked.sampled_ns + NS_PER_S;
+    if (!process_slot_serves(p))
+        return 0;
+    const uint64_t heartbeat_ns = atomic_load(&page_of(p)->heartbeat_ns);
+    return (heartbeat_ns < now_ns ? heartbeat_ns : now_ns) + LATE_MS * (uint64_t)NS_PER_MS;
+}

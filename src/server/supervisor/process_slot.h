@@ -134,4 +134,8 @@ size_t process_slot_running(const struct process_slot *k);
  * either role (block_watch.h). */
 void process_slot_watch(struct process_slot *k, uint64_t now_ns);
 
+/* Returns the earliest time at which process_slot_watch() can find anything, or 0 while a process
+ * starts or drains. */
+uint64_t process_slot_watch_due_ns(const struct process_slot *k, uint64_t now_ns);
+
 #endif

@@ -175,6 +175,11 @@ void reload_requests_step(struct reload_requests *q)
         watch_running(q);
 }
 
+bool reload_requests_is_idle(const struct reload_requests *q)
+{
+    return q == NULL || (q->running < 0 && q->waiting_count == 0);
+}
+
 void reload_requests_destroy(struct reload_requests *q)
 {
     const struct str why = STR("error: the server stops\n");

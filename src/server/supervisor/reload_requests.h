@@ -14,6 +14,9 @@ struct reload_requests *reload_requests_create(struct reconfigure *r);
  * reconfigure_step() of a ready server. q may be NULL. */
 void reload_requests_step(struct reload_requests *q);
 
+/* Returns true if no request runs or waits. q may be NULL. */
+bool reload_requests_is_idle(const struct reload_requests *q);
+
 /* Fails all requests, because the server stops. q may be NULL. */
 void reload_requests_destroy(struct reload_requests *q);
 

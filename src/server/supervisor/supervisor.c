@@ -27,6 +27,7 @@
 #include "base/mem.h"
 #include "base/now.h"
 #include "base/offline.h"
+#include "base/time_units.h"
 #include "base/version.h"
 #include "io/child.h"
 #include "io/loop.h"
@@ -318,6 +319,35 @@ static void publish_settled_keys(struct supervisor *sv)
                  settled ? server_keys_fingerprint(sv->launch.config) : 0);
 }
 
+/* Returns how long on_watch() has nothing to do, unless an event arrives. */
+static uint64_t quiet_ms(const struct supervisor *sv)
+{
+    if (!sv->announced || sv->shared.stopping || sv->reconfiguring ||
+        sv->reconfigure.rolling.active || !reconfigure_is_idle(&sv->reconfigure) ||
+        !reload_requests_is_idle(sv->reloads))
+        return 0;
+    const uint64_t now = now_mono_ns();
+    uint64_t due = systemd_notify_due_ns();
+    for (size_t i = 0; i < sv->slot_count; i++) {
+        const uint64_t slot_due = process_slot_watch_due_ns(&sv->process_slots[i], now);
+        due = slot_due < due ? slot_due : due;
+    }
+    return due > now ? (due - now) / NS_PER_MS + 2 : 0; /* the loop's clock rounds down too */
+}
+
+/* Postpones on_watch() only while the loop blocks, so it follows any event within WATCH_MS. */
+static void on_sleep(void *user, bool is_asleep)
+{
+    struct supervisor *sv = user;
+    if (is_asleep) {
+        const uint64_t ms = quiet_ms(sv);
+        if (ms > WATCH_MS)
+            timeout_move(&sv->watch, ms);
+    } else if (sv->watch.due_ms > loop_now_ms(sv->loop) + WATCH_MS) {
+        timeout_set(&sv->watch, WATCH_MS / 2);
+    }
+}
+
 static void on_watch(struct timeout *t)
 {
     struct supervisor *sv = container_of(t, struct supervisor, watch);
@@ -339,6 +369,7 @@ static void on_watch(struct timeout *t)
     systemd_notify_alive(now);
     child_reap_orphans();
     timeout_set(&sv->watch, sv->announced ? WATCH_MS : START_WATCH_MS);
+    loop_observe_sleep(sv->loop, on_sleep, sv);
 }
 
 static void generate_token(char token[LAUNCH_TOKEN_SIZE])
@@ -632,6 +663,7 @@ int supervisor_run(const struct supervisor_options *options)
     }
     timeout_set(&sv.watch, START_WATCH_MS);
     loop_run(sv.loop);
+    loop_observe_sleep(sv.loop, NULL, NULL);
     log_info("server", "stopped");
     int status = sv.status;
     finish(&sv);

@@ -131,3 +131,8 @@ void systemd_notify_alive(uint64_t now_ns)
     manager.last_ns = now_ns;
     send_message("WATCHDOG=1");
 }
+
+uint64_t systemd_notify_due_ns(void)
+{
+    return manager.interval_ns != 0 ? manager.last_ns + manager.interval_ns : UINT64_MAX;
+}

@@ -17,8 +17,11 @@ void systemd_notify_reloading(const char *status);
 
 void systemd_notify_stopping(const char *status);
 
-/* Call frequently. Sends watchdog keep-alives at the rate that the manager requires. */
+/* Sends watchdog keep-alives at the rate that the manager requires. */
 void systemd_notify_alive(uint64_t now_ns);
+
+/* Returns when systemd_notify_alive() must be called next; UINT64_MAX: never. */
+uint64_t systemd_notify_due_ns(void);
 
 /* Restores the variables before execve(). systemd_notify_begin() removes them again. */
 void systemd_notify_hand_over(void);

@@ -516,6 +516,7 @@ static void finish(struct worker *w)
     for (uint32_t i = 0; i < w->launch->workers; i++)
         listeners_destroy(w->listeners[i]);
     worker_ports_destroy(w->ports);
+    worker_siblings_close(w);
     accept_balance_destroy(w->balance);
     timeout_finish(&w->heartbeat);
     malloc_trimmer_finish(&w->trimmer);
@@ -606,6 +607,7 @@ int worker_run(struct launch *l, const struct launch_child *identity)
     worker_proxy_open(&w);
     worker_tcp_open(&w);
     open_listeners(&w);
+    worker_siblings_open(&w);
     open_replica(&w);
     loop_run(w.loop);
     offline_mode_exit(EXIT_SUCCESS);

@@ -53,6 +53,8 @@ struct worker {
     struct line_writer *access_log; /* NULL: off */
     struct otlp_batch *traces;      /* NULL: off */
     struct listeners *listeners[LAUNCH_WORKERS_MAX];
+    struct poller *backlogs; /* see worker_siblings.c; may be NULL */
+    int backlogs_fd;
     struct accept_balance *balance;
     struct worker_ports *ports; /* of the listener resources */
     struct worker_udp *udp;     /* NULL: no HTTP/3 */

@@ -15,7 +15,7 @@
 #include "io/listeners.h"
 #include "io/loop.h"
 #include "io/poller.h"
-#include "io/timeout.h"
+#include "io/tick.h"
 #include "process/port_channel.h"
 #include "process/sockets.h"
 
@@ -99,7 +99,7 @@ static void check(struct port *p)
     if (p->poller != NULL)
         return;
     if (p->sockets != NULL && is_listening(p->first_fd)) {
-        timeout_set(&p->timer, CHECK_MS);
+        tick_set(&p->timer, CHECK_MS);
         return;
     }
     listeners_destroy(p->sockets);

@@ -159,6 +159,17 @@ static void test_corruption(void **state)
     }
 }
 
+static void test_rings_once_per_arming(void **state)
+{
+    (void)state;
+    for (uint32_t rings = 0; rings < 3; rings++) {
+        write_text(0, STR("one"));
+        write_text(1, STR("two"));
+        assert_int_equal(*node_logs_doorbell(&logs), rings);
+        node_logs_arm(&logs);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -167,6 +178,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_overwriting, setup, teardown),
         cmocka_unit_test_setup_teardown(test_new_writer_continues, setup, teardown),
         cmocka_unit_test_setup_teardown(test_corruption, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_rings_once_per_arming, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
