@@ -24,7 +24,7 @@ PRESET_BIN = $(abspath $(BUILD))/$(PRESET)/bin
 .PHONY: interop-packages interop-llama interop-collector test-kubernetes test-kubernetes-slow bench-kubernetes test-arm64 test-mixed install uninstall types deb image test-packages
 .PHONY: dist test-dist deps-acceptance deps-arm64 test-instructions deps-instructions
 .PHONY: test-slow sanitized test-sanitized test-sanitized-short test-mixed-older test-databases deps-databases release-check lint-all
-.PHONY: figures released test-released test-engine-unstable test-http3 test-http3-slow test-http3-sanitized bench-http3
+.PHONY: figures released test-released test-engine-unstable test-http3 test-http3-slow test-http3-sanitized bench-http3 bench-workloads
 .PHONY: deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs docs
 
 all: release ## build the release; build/bin links to the programs that were built last
@@ -195,6 +195,11 @@ interop-llama: deps-test release ## compare booked tokens with the counters of l
 bench: deps-bench release ## benchmark against nginx, HAProxy, Lua and njs: docs/internals/benchmarks.md
 	@tools/bench-peers
 	node bench/bench.mjs
+	$(if $(SCENARIO),,tools/ts.mjs bench/workloads/main.ts)
+
+bench-workloads: deps-bench release ## run only its 36 ordinary workloads; RECORD=1 writes them into the manual
+	@tools/bench-peers
+	tools/ts.mjs bench/workloads/main.ts $(if $(RECORD),--record && tools/ts.mjs tools/figures/main.ts)
 
 figures: deps-run ## write the runs in bench/results into the README and the manual
 	@tools/ts.mjs tools/figures/main.ts

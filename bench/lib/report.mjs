@@ -90,7 +90,7 @@ export function machine() {
 }
 
 // One line per result and five digits per fraction, because a complete run is committed.
-function toJson(run) {
+export function toJson(run) {
     const text = (item) => JSON.stringify(item, (_, n) => (typeof n === 'number' && !Number.isInteger(n) ? Number(n.toPrecision(5)) : n));
     const member = ([key, value]) => `"${key}": ${value.length > 0 ? `[\n${value.map(text).join(',\n')}\n]` : text(value)}`;
     return `{\n${Object.entries(run).map(member).join(',\n')}\n}\n`;

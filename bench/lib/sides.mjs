@@ -51,7 +51,7 @@ export function compile(name) {
 }
 
 // A program that listens on port, with what is common to all sides. log is a file for its standard output.
-export async function start(name, command, args, { port, path, dir, log, env }) {
+export async function start(name, command, args, { port, path, dir, log, env, pollMs = 20 }) {
     const output = openSync(log ?? '/dev/null', 'a');
     const child = spawn(command, args, { cwd: dir, env: { ...ENVIRONMENT, ...env }, stdio: ['ignore', output, 'pipe'] });
     closeSync(output);
@@ -63,15 +63,16 @@ export async function start(name, command, args, { port, path, dir, log, env }) 
     process.once('exit', kill);
     const url = `http://127.0.0.1:${port}`;
     await until(`${name} answers`, async () => {
-        if (ended) throw new Error('it ended');
+        if (ended) throw Object.assign(new Error(`${name} has ended`), { fatal: true });
         return path === undefined || (await request(url + path)).status === 200;
-    }).catch((error) => {
+    }, 60000, pollMs).catch((error) => {
         throw new Error(`${error.message}\n${text}`);
     });
     return {
         name,
         url,
         port,
+        pid: child.pid,
         pids: () => [child.pid, ...childrenOf(child.pid).map((c) => c.pid)],
         workers: () => childrenOf(child.pid).map((c) => c.pid),
         stop: async () => {

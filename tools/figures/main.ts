@@ -3,11 +3,13 @@
 //
 //     headlines           the README's figures
 //     run, run-http3      the command, commit and machine
+//     workloads           the run and the table of "make bench-workloads"
 //     SCENARIO ...        their tables. "policy-*" stands for all with that prefix. Each scenario is in one region
 import { readFileSync, writeFileSync } from 'node:fs';
 import { drawChart } from './chart.mjs';
 import { describeRun, headlines, tablesOf } from './markdown';
 import { readRuns, type Results, scenariosOf } from './results';
+import { describeRecordedWorkloads } from './workloads';
 
 const PAGE = 'docs/internals/benchmarks.md';
 const REGION = /^(<!-- generated: bench (.+?) -->\n)[^]*?^(<!-- end generated -->)$/gm;
@@ -23,6 +25,7 @@ function generate(): Record<string, string> {
     const all = main.skipped.length === 0 ? main : { ...main, loads: [...main.loads, ...http3.loads], values: [...main.values, ...http3.values] };
     const texts: Record<string, string> = {
         headlines: headlines(main),
+        workloads: describeRecordedWorkloads(),
         run: describeRun(main, 'bench'),
         'run-http3': all === main ? 'They are from the same run.' : describeRun(http3, 'bench-http3'),
     };

@@ -1,15 +1,15 @@
 // Benchmark results as tables and sentences.
 import { median } from '../../bench/lib/statistics.mjs';
-import type { Load, Range, Results, Side, Value } from './results';
+import type { Load, Machine, Range, Results, Side, Value } from './results';
 
-const number = (n: number): string => {
+export const number = (n: number): string => {
     const digits = Math.abs(n) >= 100 ? 0 : Math.abs(n) >= 10 ? 1 : 2;
     return n.toLocaleString('en-US', { minimumFractionDigits: digits, maximumFractionDigits: digits });
 };
-const withRange = (n: number, [low, high]: Range): string => `${number(n)} (${number(low)}–${number(high)})`;
-const boldIf = (isBold: boolean, text: string): string => (isBold ? `**${text}**` : text);
+export const withRange = (n: number, [low, high]: Range): string => `${number(n)} (${number(low)}–${number(high)})`;
+export const boldIf = (isBold: boolean, text: string): string => (isBold ? `**${text}**` : text);
 const line = (cells: string[]): string => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;
-const table = (head: string[], rows: string[][]): string[] => (rows.length === 0 ? [] : [[line(head), `${'|---'.repeat(head.length)}|`, ...rows.map(line)].join('\n')]);
+export const table = (head: string[], rows: string[][]): string[] => (rows.length === 0 ? [] : [[line(head), `${'|---'.repeat(head.length)}|`, ...rows.map(line)].join('\n')]);
 
 const loadRows = ({ scenario, title, target, rows }: Load): string[][] => rows.map((row, i) => [
     i === 0 ? `\`${scenario}\`: ${title}` : '',
@@ -30,11 +30,13 @@ export const tablesOf = ({ loads, values }: Results, scenarios: string[]): strin
     ...table(['Scenario', 'Measurement', 'Value', 'Details'], values.filter((value) => scenarios.includes(value.scenario)).map(valueRow)),
 ].join('\n\n');
 
+export const describeMachine = (about: Machine): string => `- Machine: ${about.cores} cores (${about.cpu}), ${Math.round(about.memoryMb / 1024)} GiB, Linux ${about.kernel}`;
+
 export function describeRun({ about }: Results, target: string): string {
     const versions = Object.entries(about.versions).map(([name, version]) => `${name} ${version}`).join(', ');
     return [
         `- Run: \`RUNS=${about.runs} RUN_SECONDS=${about.runSeconds} WORKERS=${about.workers} make ${target}\` at commit ${about.commit}, on ${about.date}: ${about.minutes} min, ${about.voidRuns} void runs`,
-        `- Machine: ${about.cores} cores (${about.cpu}), ${Math.round(about.memoryMb / 1024)} GiB, Linux ${about.kernel}`,
+        describeMachine(about),
         `- Debian packages: ${versions}`,
     ].join('\n');
 }

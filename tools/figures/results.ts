@@ -44,6 +44,8 @@ export interface Results {
     failed: { scenarios: string[]; reason: string }[];
 }
 
+export type Machine = Pick<Results['about'], 'cores' | 'cpu' | 'memoryMb' | 'kernel'>;
+
 export const scenariosOf = ({ loads, values }: Results): string[] => [...new Set([...loads, ...values].map((row) => row.scenario))];
 
 /** Reads the run of "make bench" and that of "make bench-http3". Together they must be complete. */
