@@ -87,9 +87,12 @@ export class Bulk {
     async #compare(r, stream, kind, name) {
         const body = bodyOf(name);
         const leaveAt = r.odds(0.15) ? r.below(body.length) : Infinity;
-        let at = 0, wrongAt;
+        let at = 0, wrong;
         stream.on('error', ignore).on('data', (chunk) => {
-            if (!chunk.equals(body.subarray(at, at + chunk.length))) wrongAt ??= at;
+            if (!chunk.equals(body.subarray(at, at + chunk.length))) {
+                const i = chunk.findIndex((byte, j) => byte !== body[at + j]);
+                wrong ??= { at: at + i, text: chunk.toString('latin1', i, i + 40) };
+            }
             at += chunk.length;
             if (at > leaveAt) stream.destroy();
             if (!r.odds(0.05)) return;
@@ -99,6 +102,6 @@ export class Bulk {
         await new Promise((done) => stream.on('close', done));
         count(`bulk ${kind} ${at === body.length ? 'whole' : 'aborted'}`);
         // A read that overlaps a truncation may return zeros, and the response is then aborted.
-        if (wrongAt !== undefined && (kind !== 'file' || at >= body.length)) fault('a bulk transfer has wrong bytes', { kind, name, wrongAt, at });
+        if (wrong && (kind !== 'file' || at >= body.length)) fault('a bulk transfer has wrong bytes', { kind, name, wrong, received: at });
     }
 }

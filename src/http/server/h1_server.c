@@ -386,7 +386,8 @@ static bool on_timeout(struct http_conn *c, enum http_conn_wait wait)
     if (wait == HTTP_CONN_WAIT_HEAD) {
         (void)reject_head(h, &slow_head);
     } else if (wait == HTTP_CONN_WAIT_PROBE) {
-        h1_exchange_continue(&h->s);
+        if (!h->s.x.head_sent) /* the response may have begun earlier in this turn */
+            h1_exchange_continue(&h->s);
         c->wait = HTTP_CONN_WAIT_PROBE;
     } else if (h->has_exchange) {
         (void)fail(h, &timed_out);

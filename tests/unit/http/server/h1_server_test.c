@@ -1,5 +1,6 @@
 /* HTTP/1 server over real sockets: tests http_server.c and h1_server.c. */
 #include "http/server_fixture.h"
+#include "io/timeout.h"
 
 static struct http_server_stats stats(void)
 {
@@ -646,6 +647,36 @@ static void test_half_closed_client_is_probed(void **state)
     assert_int_equal(count(&client, "100 Continue"), 1);
 }
 
+static void begin_response(struct timeout *t)
+{
+    (void)t;
+    exchange_send_head(owners[0].x, &(struct http_head){.status = 200, .content_length = 4});
+    exchange_send_data(owners[0].x, STR("so"));
+}
+
+/* The response begins in the turn in which the probe is due. */
+static void test_probe_never_follows_the_head(void **state)
+{
+    (void)state;
+    struct timeout timer;
+    options.half_close_probe_ms = 100;
+    handler = NULL;
+    connect_peer(&client);
+    peer_text(&client, "GET / HTTP/1.1\r\nHost: h\r\n\r\n");
+    assert_int_equal(shutdown(client.fd, SHUT_WR), 0);
+    until(requests == 1);
+    peer_turns(3);
+    timeout_init(&timer, loop, begin_response);
+    timeout_set(&timer, 10);
+    assert_int_equal(usleep(120000), 0);
+    until(peer_has(&client, "HTTP/1.1 200"));
+    timeout_finish(&timer);
+    exchange_send_data(owners[0].x, STR("me"));
+    exchange_send_end(owners[0].x, NULL);
+    until(peer_closed(&client));
+    assert_true(peer_has(&client, "\r\n\r\nsome"));
+}
+
 static void test_half_close_as_abort(void **state)
 {
     (void)state;
@@ -982,6 +1013,7 @@ int main(void)
         T(test_half_close_before_an_immediate_response),
         T(test_half_close_during_the_response),
         T(test_half_closed_client_is_probed),
+        T(test_probe_never_follows_the_head),
         T(test_half_close_as_abort),
         T(test_owner_resets),
         T(test_content_length_mismatch_resets),
