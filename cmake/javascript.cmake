@@ -155,6 +155,7 @@ add_custom_command(
 dgate_js_bundle(DGATE_JS_TOOL_OBJECTS tool_test tool/test/index.ts --format=cjs --target=safari16.4 --external:dgate/* --keep-names
     --supported:async-await=false)
 dgate_js_bundle(DGATE_JS_TOOL_OBJECTS tool_import tool/import/main.ts ${script})
+dgate_js_bundle(DGATE_JS_TOOL_OBJECTS tool_wrangler tool/wrangler/main.ts ${script})
 dgate_js_bundle(DGATE_JS_TOOL_OBJECTS tool_plan tool/plan/main.ts --format=cjs --target=safari16.4 --external:dgate/*
     --supported:async-await=false)
 set(libs ${DGATE_JS_DIR}/libs.json)

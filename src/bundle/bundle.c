@@ -170,7 +170,8 @@ static bool is_transformed(const struct bundle_request *r, const struct bundle_s
         found = bundle_settings_has_alias(settings, json_text_str(json_array_get(specifiers, i)));
     json_decref(specifiers);
     model_problems_finish(&problems);
-    return is_jsx(r->path) || (found && !str_starts(r->source, STR(BANNER)));
+    return is_jsx(r->path) || json_array_size(r->esbuild) > 0 ||
+           (found && !str_starts(r->source, STR(BANNER)));
 }
 
 enum need {
@@ -294,6 +295,7 @@ static json_t *make_args(const struct bundle_job *j)
         (void)json_array_append_new(args, json_string(OPTIONS[i]));
     add_externals(j, args);
     bundle_settings_add_args(&j->settings, args);
+    (void)json_array_extend(args, j->request->esbuild);
     add_output(j, args);
     return args;
 }

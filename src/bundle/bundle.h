@@ -13,6 +13,7 @@ struct bundle_request {
     const char *name;     /* of the module: "lib/a" reaches the module "b" as "../b" */
     const json_t *listed; /* names of other modules, whose imports stay imports; may be NULL */
     const char *folder;   /* the project if there is no package.json; NULL: the current folder */
+    json_t *esbuild;      /* the further arguments of a Wrangler project; NULL for other modules */
 };
 
 struct bundle {

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "bundle/project.h"
 #include "codec/base64.h"
+#include "codec/json/json.h"
 #include "config/file_text.h"
 
 enum { FILE_MAX = 256 * 1024 * 1024 };
@@ -16,16 +17,29 @@ enum { FILE_MAX = 256 * 1024 * 1024 };
 #define WRAPPER "__toArrBuf"
 static_assert(sizeof(DECODER) == sizeof(WRAPPER), "the source map stays valid");
 
-/* Returns the file of an input if it ends in ".bin", without "?query" or "#fragment". */
+/* Returns true if the file has the binary loader. The last argument for its extension counts. */
+static bool is_binary(const struct bundle_job *j, struct str name)
+{
+    const struct str start = STR("--loader:");
+    for (size_t i = json_array_size(j->request->esbuild); i-- > 0;) {
+        const struct str arg = json_text_str(json_array_get(j->request->esbuild, i));
+        if (str_starts(arg, start) &&
+            str_ends(name, str_slice(arg, start.len, str_index(arg, '=', 0))))
+            return str_ends(arg, STR("=binary"));
+    }
+    return str_ends(name, STR(".bin"));
+}
+
+/* Returns the file of a binary input, without "?query" or "#fragment". */
 static char *binary_file(const struct bundle_job *j, const char *input)
 {
-    const char *end = strstr(input, ".bin");
-    while (end != NULL && strchr("?#", end[strlen(".bin")]) == NULL)
-        end = strstr(end + 1, ".bin");
+    const char *end = input + strcspn(input, "?#");
+    while (end != NULL && !is_binary(j, (struct str){input, (size_t)(end - input)}))
+        end = *end != '\0' ? end + 1 + strcspn(end + 1, "?#") : NULL;
     if (end == NULL || str_starts(str_of(input), STR("(disabled):")) ||
         strstr(end, " with {") != NULL)
         return NULL;
-    char *name = mem_dup(input, (size_t)(end - input) + strlen(".bin"));
+    char *name = mem_dup(input, (size_t)(end - input));
     char *path = project_join(j->folder, name);
     free(name);
     return path;

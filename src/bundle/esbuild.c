@@ -13,14 +13,24 @@
 #include "base/mem.h"
 #include "bundle/project.h"
 
+static char *find_package(const char *folder, const char *name)
+{
+    char *link = project_find(folder, name);
+    char *package = link != NULL ? realpath(link, NULL) : NULL;
+    free(link);
+    return package;
+}
+
 /* Returns the executable of the project's esbuild package, or NULL. The native one of the platform
  * package comes first: without install scripts, bin/esbuild is a script that starts Node.js. */
 static char *find_own(const char *folder)
 {
     struct utsname host = {0};
-    char *link = project_find(folder, "node_modules/esbuild");
-    char *package = link != NULL ? realpath(link, NULL) : NULL;
-    free(link);
+    char *package = find_package(folder, "node_modules/esbuild");
+    char *wrangler = package == NULL ? find_package(folder, "node_modules/wrangler") : NULL;
+    if (wrangler != NULL) /* pnpm does not hoist its dependencies */
+        package = find_package(wrangler, "node_modules/esbuild");
+    free(wrangler);
     if (package == NULL)
         return NULL;
     const bool is_arm = uname(&host) == 0 && strcmp(host.machine, "aarch64") == 0;

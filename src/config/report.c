@@ -116,5 +116,6 @@ void report_finish(struct report *r)
     model_problems_finish(&r->problems);
     config_warnings_finish(&r->warnings);
     json_decref(r->users_files);
-    r->users_files = NULL;
+    json_decref(r->translation);
+    r->users_files = r->translation = NULL;
 }

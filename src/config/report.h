@@ -16,6 +16,7 @@ struct report {
     struct config_warnings warnings;
     json_t *variables;   /* gets the environment variables that the file uses; borrowed; or NULL */
     json_t *users_files; /* the paths of the htpasswd files that its sites name; owned; or NULL */
+    json_t *translation; /* see config/load/wrangler_projects.h; owned; or NULL */
 };
 
 /* Returns a key's location, such as "config.dgate.yaml:12: proxy.prot". A key without a line gets

@@ -13,6 +13,7 @@
 #include "cli/term/diag.h"
 #include "config/load/resource_file.h"
 #include "config/origins.h"
+#include "config/wrangler_file.h"
 #include "model/operations/aliases.h"
 
 enum { PATH_MAX_BYTES = 4096, DELETES_LIMIT = 1000000000 };
@@ -122,7 +123,7 @@ static int is_visible(const struct dirent *entry)
     for (size_t i = 0; i < ARRAY_LEN(npm); i++)
         if (strcmp(entry->d_name, npm[i]) == 0)
             return false;
-    return entry->d_name[0] != '.';
+    return entry->d_name[0] != '.' && !wrangler_file_matches(str_of(entry->d_name));
 }
 
 static bool is_resource_file(const char *name)
@@ -156,6 +157,8 @@ static enum exit_status read_folder(struct plan_input *in, const char *folder)
 static enum exit_status read_path(struct plan_input *in, const char *path)
 {
     struct stat s = {0};
+    in->path = path;
+    in->is_project |= wrangler_file_matches(str_of(path));
     if (stat(path, &s) != 0 || !S_ISDIR(s.st_mode))
         return read_file(in, path);
     const size_t before = in->files;
@@ -165,12 +168,22 @@ static enum exit_status read_path(struct plan_input *in, const char *path)
     return status;
 }
 
+struct paths {
+    VEC_OF(const char *);
+};
+
+static enum exit_status read_paths(struct plan_input *in, const struct paths *paths)
+{
+    const char *project = paths->n == 0 ? wrangler_file_find() : NULL;
+    enum exit_status status = project != NULL ? read_path(in, project) : EXIT_STATUS_OK;
+    for (size_t i = 0; i < paths->n && status == EXIT_STATUS_OK; i++)
+        status = read_path(in, paths->v[i]);
+    return status != EXIT_STATUS_OK || wrangler_tool_check_used() ? status : EXIT_STATUS_USAGE;
+}
+
 static enum exit_status parse_option(struct plan_input *in, const struct arguments *a, int option)
 {
     switch (option) {
-    case PLAN_INPUT_FILE:
-        in->path = a->value;
-        return read_path(in, a->value);
     case PLAN_INPUT_SET:
         (void)json_object_set_new(in->body, "set", json_string(a->value));
         in->has_set = true;
@@ -232,6 +245,7 @@ enum exit_status plan_input_read(struct plan_input *in, struct global_options *g
 {
     struct arguments a;
     int option = 0;
+    struct paths paths = {0};
     enum exit_status status = EXIT_STATUS_OK;
     *in = (struct plan_input){.body = json_object(), .max_deletes = PLAN_INPUT_DELETES_DEFAULT};
     in->sources = json_array();
@@ -240,13 +254,21 @@ enum exit_status plan_input_read(struct plan_input *in, struct global_options *g
     in->origins = json_object();
     arguments_init(&a, u, args);
     a.common = &global_options_usage;
-    while (status == EXIT_STATUS_OK && (option = global_options_next(g, &a)) >= 0)
-        status = parse_option(in, &a, option);
+    while (status == EXIT_STATUS_OK && (option = global_options_next(g, &a)) >= 0) {
+        if (option == PLAN_INPUT_FILE)
+            vec_push(&paths, a.value);
+        else if (!wrangler_tool_take(&u->options[option], a.value))
+            status = parse_option(in, &a, option);
+    }
     in->help_shown = global_options_print_info(option, u);
     if (status == EXIT_STATUS_OK && option == ARGUMENTS_BAD)
         status = EXIT_STATUS_USAGE;
     if (status == EXIT_STATUS_OK && !in->help_shown)
         status = command_check_operands(&a, 0);
+    wrangler_tool_set("namespace", g->ns);
+    if (status == EXIT_STATUS_OK && !in->help_shown)
+        status = read_paths(in, &paths);
+    vec_finish(&paths);
     if (in->exact_files > 0 && in->exact_files == in->files)
         (void)json_object_set_new(in->body, "exact", json_true());
     if (status == EXIT_STATUS_OK && !in->help_shown)

@@ -5,6 +5,7 @@
 #include <jansson.h>
 
 #include "cli/client/global_options.h"
+#include "cli/resource/wrangler_tool.h"
 #include "cli/term/exit_status.h"
 
 /* The shared options, in the order of enum plan_input_option. */
@@ -15,6 +16,7 @@
         {"--prune", NULL, NULL, "delete resources in the set that are not in the files"},          \
         {"--allow-empty", NULL, NULL, "prune even if the files contain no resources"},             \
         {"--exact", NULL, NULL, "remove policies and other fields that only the server has"},      \
+        WRANGLER_TOOL_OPTIONS,                                                                     \
         {"--adopt", NULL, NULL, "adopt resources that belong to other sets or imported APIs"},     \
     {                                                                                              \
         "--take-over", NULL, NULL, "same as --adopt"                                               \
@@ -37,7 +39,8 @@ enum plan_input_option {
     PLAN_INPUT_PRUNE,
     PLAN_INPUT_ALLOW_EMPTY,
     PLAN_INPUT_EXACT,
-    PLAN_INPUT_ADOPT,
+    PLAN_INPUT_WRANGLER,
+    PLAN_INPUT_ADOPT = PLAN_INPUT_WRANGLER + WRANGLER_TOOL_OPTION_COUNT,
     PLAN_INPUT_TAKE_OVER,
     PLAN_INPUT_DELETES, /* only apply has the rest */
     PLAN_INPUT_ONLY_PLAN,
@@ -59,6 +62,7 @@ struct plan_input {
     bool has_set;         /* --set was given, which overrides the sets in files */
     bool sets_differ;     /* the files name different sets */
     int adopt_option;     /* PLAN_INPUT_ADOPT or PLAN_INPUT_TAKE_OVER once given, else 0 */
+    bool is_project;      /* one of the files is a wrangler file */
     bool help_shown;      /* the help was printed; do nothing else */
     bool dry_run;         /* --dry-run */
     int64_t watch_ns;     /* --watch; 0: none */

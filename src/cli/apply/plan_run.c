@@ -3,6 +3,7 @@
 #include "cli/apply/apply_watch.h"
 #include "cli/apply/plan_credentials.h"
 #include "cli/apply/plan_effects.h"
+#include "cli/apply/plan_fallback.h"
 #include "cli/apply/plan_omitted.h"
 #include "cli/apply/plan_sites.h"
 #include "cli/apply/plan_takeover.h"
@@ -78,7 +79,8 @@ static enum exit_status request_checked_plan(const struct plan_run *r, struct cl
         status = request_plan(r, c, ns, ret);
     if (status == EXIT_STATUS_OK) {
         json_t *plan = json_object_get(ret->json, "data");
-        if (!plan_takeover_check(r->body, plan) || !plan_sites_check(&sites, plan))
+        if (!plan_takeover_check(r->body, plan) || !plan_sites_check(&sites, plan) ||
+            (r->keeps_fallback && !plan_fallback_check(c, r->body)))
             status = EXIT_STATUS_FAILED;
         else if (!plan_omitted_warn(c, ns, r->body, plan))
             plan_sites_warn(&sites);

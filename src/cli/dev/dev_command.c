@@ -13,6 +13,7 @@
 #include "cli/dev/dev_upload.h"
 #include "cli/dev/file_watch.h"
 #include "cli/resource/module_bundle.h"
+#include "cli/resource/wrangler_tool.h"
 #include "cli/term/diag.h"
 #include "cli/term/interrupt.h"
 #include "cli/term/sibling.h"
@@ -93,7 +94,7 @@ static enum exit_status send(struct dev *d, const char *what)
     terminal_clock(clock);
     bool ok = resource_file_load(d->path, &f, &warnings, &problems, &e) == ERR_OK;
     watch_sources(d, f.sources);
-    watch_sources(d, f.users_files);
+    watch_sources(d, f.inputs);
     ok = ok && bundle_modules(d, &f, &problems);
     if (ok)
         status = dev_upload_send(d->upload, d->path, &f, &sent, &problems);
@@ -137,6 +138,7 @@ static enum exit_status start(struct dev *d, struct global_options *g)
 {
     struct target t = {0};
     char why[128];
+    wrangler_tool_set("namespace", g->ns);
     enum exit_status status = target_resolve(g, &t);
     if (status == EXIT_STATUS_OK)
         status = target_confirm_change(&t, g);

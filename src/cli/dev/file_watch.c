@@ -75,8 +75,9 @@ static bool watch_folder(const struct file_watch *w, struct file *f)
 {
     char *folder =
         f->name == f->path ? mem_strdup(".") : mem_dup(f->path, (size_t)(f->name - f->path));
-    f->folder = inotify_add_watch(
-        w->events, folder, IN_CLOSE_WRITE | IN_MOVED_TO | IN_DELETE | IN_MOVED_FROM | IN_MOVE_SELF);
+    f->folder = inotify_add_watch(w->events, folder,
+                                  IN_CREATE | IN_CLOSE_WRITE | IN_MOVED_TO | IN_DELETE |
+                                      IN_MOVED_FROM | IN_MOVE_SELF);
     free(folder);
     return f->folder >= 0;
 }
@@ -114,6 +115,14 @@ static int idle_timeout_ms(const struct file_watch *w)
     return -1;
 }
 
+/* A path that ends with a slash stands for all in that folder. A new file counts once it is written. */
+static bool concerns(const struct file *f, const struct inotify_event *e)
+{
+    if ((e->mask & (IN_CREATE | IN_ISDIR)) == IN_CREATE)
+        return false;
+    return f->name[0] == '\0' ? e->name[0] != '.' : strcmp(f->name, e->name) == 0;
+}
+
 static bool mark_saved(struct file_watch *w, const struct inotify_event *e)
 {
     bool any = false;
@@ -121,7 +130,7 @@ static bool mark_saved(struct file_watch *w, const struct inotify_event *e)
         struct file *f = &w->files.v[i];
         if (f->folder == e->wd && (e->mask & (IN_IGNORED | IN_MOVE_SELF)) != 0)
             f->folder = -1;
-        if (f->folder == e->wd && e->len > 0 && strcmp(f->name, e->name) == 0) {
+        if (f->folder == e->wd && e->len > 0 && concerns(f, e)) {
             f->saved = true;
             any = true;
         }

@@ -8,6 +8,7 @@
 #include "cli/term/diag.h"
 #include "cli/term/sibling.h"
 #include "config/file_text.h"
+#include "config/wrangler_file.h"
 
 static const struct usage USAGE = {
     .program = "dgate check",
@@ -18,7 +19,7 @@ static const struct usage USAGE = {
             "If the file's folder has a tsconfig.json, it also type-checks the sources there. With "
             "FILE or FOLDER, it only type-checks these.",
     .options = server_file_options,
-    .option_count = SERVER_FILE_OPTION_COUNT + 1,
+    .option_count = SERVER_FILE_START_COUNT + 1,
     .status = "0 no problems, 1 problems, 2 usage error",
 };
 
@@ -68,7 +69,9 @@ static enum exit_status check(struct server_file *f, const struct arguments *a)
         return EXIT_STATUS_FAILED;
     server_file_args(f, "--check", args);
     const enum exit_status status = sibling_run(SIBLING_SERVER, args);
-    return status == EXIT_STATUS_OK ? check_project(f) : status;
+    /* The types of a Wrangler project are those of Cloudflare. */
+    return status == EXIT_STATUS_OK && !wrangler_file_matches(str_of(f->path)) ? check_project(f)
+                                                                               : status;
 }
 
 static enum exit_status run(struct global_options *g, char **args)

@@ -39,6 +39,8 @@ static const struct usage_option OPTIONS[] = {
     [FILE_OPTION] = {"--file", "-f", "FILE", "same as --config"},
     [TEST] = {"--test", NULL, NULL, "run dgate test after each save"},
     [FRESH] = {"--fresh", NULL, NULL, "use empty, temporary data, also with keep_dev_data"},
+    WRANGLER_TOOL_ENV,
+    WRANGLER_TOOL_MAIN,
 };
 
 static const struct usage USAGE = {
@@ -213,6 +215,8 @@ static enum exit_status start(struct dev *d)
 static bool set_option(struct dev *d, const struct arguments *a, int option)
 {
     uint64_t port = 0;
+    if (wrangler_tool_take(&OPTIONS[option], a->value))
+        return true;
     if (option == TEST) {
         d->tests = true;
     } else if (option == FRESH) {
@@ -246,6 +250,7 @@ static enum exit_status run(struct global_options *g, char **args)
     if (g->auth != NULL || g->ns != NULL)
         return diag_usage("--auth and --namespace need --admin or --context");
     server_file_init(&d.file, d.flag);
+    wrangler_tool_set("command", "dev");
     status = start(&d);
     server_file_finish(&d.file);
     json_decref(d.sites);

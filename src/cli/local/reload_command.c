@@ -164,6 +164,7 @@ static enum exit_status reload(struct server_file *f, const struct arguments *a)
     bool is_rejected = true;
     if (command_check_operands(a, 0) != EXIT_STATUS_OK)
         return EXIT_STATUS_USAGE;
+    wrangler_tool_restore(f->path);
     if (f->own[DRY_RUN] != NULL)
         return dry_run(f);
     if (f->own[EFFECTS + PLAN_EFFECTS_REQUESTS] != NULL ||

@@ -10,7 +10,7 @@ static const struct usage USAGE = {
     .text = "Bundles the modules that import files or npm packages. The process then becomes "
             "dgate-server, and takes its signals.",
     .options = server_file_options,
-    .option_count = SERVER_FILE_OPTION_COUNT,
+    .option_count = SERVER_FILE_START_COUNT,
     .status = "0 stopped by a signal, 1 failure, 2 usage error",
 };
 

@@ -9,11 +9,13 @@
 #include "cli/term/diag.h"
 #include "config/load/module_bundles.h"
 #include "config/load/resource_file.h"
+#include "config/wrangler_file.h"
 
-enum { CONFIG, HELP, STRICT };
+enum { CONFIG, HELP, STRICT = SERVER_FILE_START_COUNT };
 
-const struct usage_option server_file_options[SERVER_FILE_OPTION_COUNT + 1] = {
+const struct usage_option server_file_options[SERVER_FILE_START_COUNT + 1] = {
     SERVER_FILE_OPTIONS,
+    WRANGLER_TOOL_OPTIONS,
     [STRICT] = {"--strict", NULL, NULL, "exit with status 1 for warnings too, such as guard gaps"},
 };
 
@@ -38,7 +40,7 @@ enum exit_status server_file_run(const struct global_options *g, const struct us
     while ((option = arguments_next(&a)) >= 0 && option != HELP) {
         if (option == CONFIG)
             flag = a.value;
-        else
+        else if (!wrangler_tool_take(&u->options[option], a.value))
             own[option - SERVER_FILE_OPTION_COUNT] = a.value != NULL ? a.value : "";
     }
     enum exit_status status = option == ARGUMENTS_BAD
@@ -47,6 +49,7 @@ enum exit_status server_file_run(const struct global_options *g, const struct us
     if (status == EXIT_STATUS_OK && flag != NULL && *flag == '\0')
         status = diag_usage("--config: the file name is empty");
     server_file_init(&f, flag);
+    wrangler_tool_set("command", "run");
     f.globals = g;
     f.own = own;
     f.is_strict =
@@ -62,7 +65,8 @@ enum exit_status server_file_run(const struct global_options *g, const struct us
 
 void server_file_init(struct server_file *f, const char *flag)
 {
-    *f = (struct server_file){.path = config_find(flag), .is_given = flag != NULL};
+    *f = (struct server_file){.path = config_find(flag != NULL ? flag : wrangler_file_find()),
+                              .is_given = flag != NULL};
 }
 
 static void forget_contents(struct server_file *f)
@@ -98,7 +102,7 @@ static bool bundle(const struct server_file *f, const struct resource_file *file
     bool ok = module_bundle_lists(file->lists, file->sources, file->folders, inputs, &problems);
     for (size_t i = 0; i < problems.n; i++)
         diag_error("%s: %s", problems.v[i].path, problems.v[i].text);
-    if (ok && module_bundles_save(f->path, before, modules, &e) != ERR_OK) {
+    if (ok && module_bundles_save(f->path, before, modules, file->translation, &e) != ERR_OK) {
         diag_error("%s", e.msg);
         ok = false;
     }
@@ -117,16 +121,18 @@ bool server_file_bundle(struct server_file *f, json_t *inputs)
     forget_contents(f);
     f->has_errors = false;
     if (f->path == NULL || stat(f->path, &s) != 0 || !S_ISREG(s.st_mode))
-        return true; /* a pipe can be read only once */
+        return wrangler_tool_check_used(); /* a pipe can be read only once */
     (void)!resource_file_load(f->path, &file, &warnings, &problems, &e);
     f->sources = json_incref(file.sources);
     f->origins = json_incref(file.origins);
     f->sites = json_incref(file.sites);
     if (inputs != NULL && file.sources != NULL)
         (void)json_array_extend(inputs, file.sources);
-    if (inputs != NULL && file.users_files != NULL)
-        (void)json_array_extend(inputs, file.users_files);
-    const bool ok = json_array_size(file.sources) == 0 || bundle(f, &file, inputs);
+    if (inputs != NULL)
+        (void)json_array_extend(inputs, file.inputs);
+    const bool is_plain = json_array_size(file.sources) == 0 && file.translation == NULL;
+    const bool ok =
+        (problems.n > 0 || wrangler_tool_check_used()) && (is_plain || bundle(f, &file, inputs));
     config_warnings_finish(&warnings);
     model_problems_finish(&problems);
     resource_file_finish(&file);

@@ -3,20 +3,23 @@
 #define CLI_LOCAL_SERVER_FILE_H
 
 #include "cli/client/command.h"
+#include "cli/resource/wrangler_tool.h"
 #include "config/config.h"
 
-enum { SERVER_FILE_OPTION_COUNT = 2, SERVER_FILE_OWN_MAX = 3, SERVER_FILE_ARGS_MAX = 6 };
+enum { SERVER_FILE_OPTION_COUNT = 2, SERVER_FILE_OWN_MAX = 4, SERVER_FILE_ARGS_MAX = 6 };
 
 #define SERVER_FILE_OPTIONS                                                                        \
     {"--config", "-c", "FILE",                                                                     \
      "configuration file (default: $DG_CONFIG_PATH, then config.dgate.yml, .yaml, .json, "         \
-     "dgate.yaml, /etc/dgate/config.yaml)"},                                                       \
+     "dgate.yaml, a wrangler file, /etc/dgate/config.yaml)"},                                      \
     {                                                                                              \
         "--help", "-h", NULL, "print this help and exit"                                           \
     }
 
-/* --config and --help, and then --strict for the command that counts one more. */
-extern const struct usage_option server_file_options[SERVER_FILE_OPTION_COUNT + 1];
+enum { SERVER_FILE_START_COUNT = SERVER_FILE_OPTION_COUNT + WRANGLER_TOOL_OPTION_COUNT };
+
+/* The options that start a server, and then --strict for the command that counts one more. */
+extern const struct usage_option server_file_options[SERVER_FILE_START_COUNT + 1];
 
 struct server_file {
     char *path;      /* as the server finds it; NULL: there is none */

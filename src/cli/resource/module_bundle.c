@@ -69,7 +69,8 @@ static bool bundle_module(json_t *module, const struct bundle_request *request, 
                   request->path);
     }
     if (ok && b.code.len > 0) {
-        warn_of_unexported(request);
+        if (request->esbuild == NULL)
+            warn_of_unexported(request);
         (void)json_object_del(module, "payload");
         (void)json_object_del(module, "module_type");
         (void)json_object_set_new(module, "payloadRaw", json_text_string(buf_str(&b.code)));
@@ -167,14 +168,15 @@ bool module_bundle_lists(json_t *lists, const json_t *sources, const json_t *fol
             .path = json_string_value(json_array_get(sources, i)),
             .source = json_text_str(json_object_get(module, "payloadRaw")),
             .name = json_string_value(json_object_get(module, "name")),
-            .folder = json_string_value(json_array_get(folders, i)),
+            .folder = json_string_value(json_object_get(json_array_get(folders, i), "folder")),
+            .esbuild = json_object_get(json_array_get(folders, i), "esbuild"),
         };
         if (request.path == NULL || request.name == NULL)
             continue;
         const bool is_needed = bundle_is_needed(&request);
         if (!is_needed && inputs == NULL)
             continue;
-        json_t *listed = listed_with(lists, module);
+        json_t *listed = request.esbuild == NULL ? listed_with(lists, module) : NULL;
         request.listed = listed;
         if (is_needed)
             ok = bundle_module(module, &request, inputs, problems) && ok;

@@ -10,6 +10,8 @@
 #include "codec/json/yaml.h"
 #include "config/load/env_expand.h"
 #include "config/load/used_variables.h"
+#include "config/load/wrangler_projects.h"
+#include "config/wrangler_file.h"
 
 enum { GROWTH_MAX = 1024 * 1024 }; /* bytes that variables may add to one value */
 
@@ -174,6 +176,10 @@ enum err_code file_tree_parse(struct str text, file_tree_wants_fn wants, struct 
     struct expansion expansion = {r, wants};
     enum format format = FORMAT_YAML;
     json_t *value = NULL;
+    if (wrangler_file_matches(str_of(r->file))) {
+        *tree = wrangler_projects_document(r);
+        return ERR_OK;
+    }
     const enum err_code rc = find_format(r->file, &format, e);
     if (rc != ERR_OK)
         return rc;

@@ -1,5 +1,5 @@
 /* The file maps the hash of a module's entry, which includes its source, to the members that
- * bundling changed. A removed member is null. */
+ * bundling changed. A removed member is null. The key "wrangler" has the translation. */
 #include "config/load/module_bundles.h"
 
 #include <errno.h>
@@ -123,12 +123,12 @@ static bool write_shared(const char *path, const struct location *at, const json
 }
 
 enum err_code module_bundles_save(const char *path, const json_t *before, const json_t *after,
-                                  struct err *e)
+                                  json_t *translation, struct err *e)
 {
     struct location at;
     if (!locate(path, &at))
         return err_set(e, ERR_INVALID, "%s: the path is too long", path);
-    json_t *bundles = json_object();
+    json_t *bundles = json_pack("{s:O*}", "wrangler", translation);
     for (size_t i = 0; i < json_array_size(before); i++) {
         char hash[JSON_HASH_SIZE];
         json_t *changes = changes_of(json_array_get(before, i), json_array_get(after, i));
@@ -142,6 +142,16 @@ enum err_code module_bundles_save(const char *path, const json_t *before, const 
         ok ? ERR_OK : err_set(e, ERR_IO, "cannot write %s: %s", at.file, strerror(errno));
     json_decref(bundles);
     return rc;
+}
+
+json_t *module_bundles_translation(const char *path)
+{
+    struct location at;
+    struct err e = {0};
+    json_t *saved = locate(path, &at) ? read_saved(&at, &e) : NULL;
+    json_t *translation = json_incref(json_object_get(saved, "wrangler"));
+    json_decref(saved);
+    return translation;
 }
 
 struct module_bundles_snapshot {

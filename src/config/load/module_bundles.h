@@ -8,9 +8,13 @@
 
 /* Saves the modules that differ between the two lists, for the configuration file at path. before
  * is the list as resource_file_load() returned it, and after has the bundles. Without a difference,
- * removes the saved bundles. */
+ * removes the saved bundles. translation is as in struct report. */
 enum err_code module_bundles_save(const char *path, const json_t *before, const json_t *after,
-                                  struct err *e) __attribute__((warn_unused_result));
+                                  json_t *translation, struct err *e)
+    __attribute__((warn_unused_result));
+
+/* Returns the saved translation of Wrangler projects as a new reference, or NULL. */
+json_t *module_bundles_translation(const char *path);
 
 /* The saved bundles at one time. While it exists, other processes wait for their own. */
 struct module_bundles_snapshot;

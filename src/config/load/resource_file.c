@@ -178,8 +178,15 @@ static void load_lists(const struct resources_input *in, struct report *r,
     json_t *lists = resources_join(in);
     ret->sources = find_sources(json_object_get(lists, "modules"), in->dir);
     ret->folders = json_array();
-    for (size_t i = 0; i < json_array_size(ret->sources); i++)
-        (void)json_array_append_new(ret->folders, json_text_string(str_of(in->dir)));
+    for (size_t i = 0; i < json_array_size(ret->sources); i++) {
+        const json_t *module = json_array_get(json_object_get(lists, "modules"), i);
+        json_t *esbuild =
+            json_object_get(json_object_get(r->translation, "bundling"),
+                            json_string_value(json_object_get(module, "payloadFile")));
+        (void)json_array_append_new(ret->folders, json_pack("{s:o, s:O*}", "folder",
+                                                            json_text_string(str_of(in->dir)),
+                                                            "esbuild", esbuild));
+    }
     json_t *secrets = add_placeholders(MODEL_SECRET, json_object_get(lists, "secrets"));
     json_t *documents = add_placeholders(MODEL_DOCUMENT, json_object_get(lists, "documents"));
     json_t *of_domains = take_certificates(MODEL_DOMAIN, json_object_get(lists, "domains"));
@@ -252,6 +259,16 @@ static enum err_code load(const char *path, struct report *r, struct resource_fi
     return report_summary(r, e);
 }
 
+static void add_translated_files(struct resource_file *f, const char *path)
+{
+    const json_t *names = json_object_get(f->translation, "inputs");
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        const int dir = name[0] == '/' ? 0 : (int)str_after_last(str_of(path), '/');
+        (void)json_array_append_new(f->inputs, json_sprintf("%.*s%s", dir, path, name));
+    }
+}
+
 enum err_code resource_file_load(const char *path, struct resource_file *ret,
                                  struct config_warnings *warnings, struct model_problems *problems,
                                  struct err *e)
@@ -262,7 +279,9 @@ enum err_code resource_file_load(const char *path, struct resource_file *ret,
     const enum err_code rc = load(path, &r, ret, e);
     if (rc != ERR_OK && r.problems.n == 0)
         model_problems_add(&r.problems, "", "%s", e->msg);
-    ret->users_files = r.users_files;
+    ret->inputs = r.users_files != NULL ? r.users_files : json_array();
+    ret->translation = r.translation;
+    add_translated_files(ret, path);
     *problems = r.problems;
     *warnings = r.warnings;
     return rc;
@@ -277,7 +296,8 @@ void resource_file_finish(struct resource_file *f)
     json_decref(f->sites);
     json_decref(f->sources);
     json_decref(f->folders);
-    json_decref(f->users_files);
+    json_decref(f->inputs);
+    json_decref(f->translation);
     json_decref(f->variables);
     *f = (struct resource_file){0};
 }

@@ -16,13 +16,14 @@ struct resource_file {
     json_t *set;       /* the name of the set that owns the resources, or NULL */
     bool exact;        /* the file asks for an exact apply */
     json_t *sources;   /* per module, in order: the path of its source file, or null */
-    json_t *folders;   /* per module, in order: the folder of this file */
+    json_t *folders;   /* per module, in order: {folder} of this file, and {esbuild} of a Worker */
     json_t *variables; /* {name: value} of the environment variables that were substituted */
     json_t *sites;     /* the addresses of struct sites, or NULL */
     json_t *expansion; /* the document of struct sites; NULL: the file has no sites */
     json_t *origins;   /* of the entries of lists that sites expand into (config/origins.h) */
 
-    json_t *users_files; /* as in struct report */
+    json_t *inputs;      /* the paths of the other files and folders that it depends on */
+    json_t *translation; /* as in struct report */
 };
 
 /* Loads path; "-" is standard input. On failure, problems has every problem with its location and e

@@ -6,6 +6,7 @@
 #include "codec/json/json.h"
 #include "config/file_text.h"
 #include "config/load/file_tree.h"
+#include "config/load/wrangler_projects.h"
 #include "config/origins.h"
 #include "config/sites/site_hints.h"
 #include "model/fields/fields.h"
@@ -38,8 +39,10 @@ struct sites sites_file_expand(json_t *tree, const char *path, struct report *r)
     if (real == NULL && s.document != NULL)
         report_problem(r, "sites", "cannot find the directory of the file");
     s.given = json_incref(fields_member(tree, "sites"));
+    const bool has_dirs = fields_member(fields_member(tree, "proxy"), "static_dirs") != NULL;
     sites_merge(tree, &s);
     r->origins = s.origins;
+    wrangler_projects_expand(tree, !has_dirs, r);
     s.lines = locate_routes(fields_member(tree, "routes"), r);
     free(real);
     free(dir);

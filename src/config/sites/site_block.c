@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "codec/json/json.h"
 #include "config/sites/site_hints.h"
+#include "config/wrangler_file.h"
 #include "model/fields/fields.h"
 #include "model/fields/scalar.h"
 #include "model/policies/policies.h"
@@ -139,7 +140,7 @@ bool site_block_is_module_file(struct str text)
         if (str_ends_nocase(text, str_of(extensions[i])))
             return true;
     }
-    return false;
+    return wrangler_file_matches(text);
 }
 
 /* Returns the key that a bare value stands for. */

@@ -16,6 +16,7 @@
 #include "runtime/commands/run_command.h"
 #include "runtime/commands/site_import.h"
 #include "runtime/commands/test_command.h"
+#include "runtime/commands/wrangler_translation.h"
 #include "runtime/plan_tool.h"
 #include "runtime/trial_load.h"
 #include "script/jsc/jsc_library.h"
@@ -86,6 +87,8 @@ int main(int argc, char **argv)
         return trial_load_serve();
     if (strcmp(argv[1], "--import") == 0 && argc == 4) /* for dgate import */
         return site_import_run(argv[2], argv[3]);
+    if (strcmp(argv[1], "--wrangler") == 0) /* for dgate-cli */
+        return wrangler_translation_run();
     struct err e = {0};
     if (strcmp(argv[1], "init") != 0 && !jsc_library_runs_modules(&e)) {
         (void)fprintf(stderr, "dgate-runtime: %s\n", e.msg);

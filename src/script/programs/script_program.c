@@ -64,14 +64,29 @@ static bool exports(const struct model_module *m, struct str name)
     return policies_rules_contains(json_object_get(m->compiled, "exports"), name);
 }
 
+static bool is_service_worker(const struct model_module *m)
+{
+    return m->is_worker && !exports(m, STR("default"));
+}
+
+/* A service worker is a classic script, and may assign undeclared variables. Spaces replace the
+ * compiler's directive, so that the source map stays valid. */
+static bool add_source(struct buf *text, const struct model_module *m)
+{
+    const struct str js = json_text_member(m->compiled, "js");
+    const struct str strict = STR("\"use strict\";");
+    const size_t skipped = is_service_worker(m) && str_starts(js, strict) ? strict.len : 0;
+    return buf_addf(text, "%*s", (int)skipped, "") && buf_add(text, str_skip(js, skipped));
+}
+
 /* Opens the function that gives a Worker its own globals (js/runtime/workers/scope.ts). Only the
  * service worker syntax needs "with", which slows the lookup of each global. */
 static const char *scope_of(const struct model_module *m)
 {
     if (!m->is_worker)
         return "";
-    return exports(m, STR("default")) ? "({ addEventListener, navigator, process }) => { return "
-                                      : "($scope) => { with ($scope) return ";
+    return !is_service_worker(m) ? "({ addEventListener, navigator, process }) => { return "
+                                 : "($scope) => { with ($scope) return ";
 }
 
 /* Evaluates the module's code as a function expression under url. The runtime library accounts for
@@ -84,8 +99,7 @@ static JSValueRef wrap(JSContextRef ctx, const struct model_module *m, struct st
     buf_init(&text, WRAPPED_MAX);
     if (!buf_addf(&text, "%s%s(%sfunction (exports, require, module, console) {\n", scope_of(m),
                   timers, compiled_flag(m, "waits") ? "async " : "") ||
-        !buf_add(&text, json_text_member(m->compiled, "js")) ||
-        !buf_addf(&text, "\n})%s", m->is_worker ? "}" : "")) {
+        !add_source(&text, m) || !buf_addf(&text, "\n})%s", m->is_worker ? "}" : "")) {
         buf_finish(&text);
         return jsvalue_throw(ctx, exception, "the compiled code is larger than %d bytes",
                              WRAPPED_MAX);

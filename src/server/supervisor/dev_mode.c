@@ -11,6 +11,7 @@
 #include "acme/acme.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/private_file.h"
 #include "codec/destination.h"
 #include "config/file_text.h"
 #include "config/reload/server_socket.h"
@@ -157,6 +158,8 @@ static void choose_storage(struct config *c)
     }
     c->storage = CONFIG_STORAGE_FILE;
     set_text(&c->storage_dir, dir);
+    if (file_text_join(dir, c->storage_dir, ".gitignore")) /* the data includes secrets */
+        (void)!private_file_write(dir, STR("*\n"));
 }
 
 void dev_mode_apply(struct config *c)

@@ -7,7 +7,7 @@ const gateway = new Gateway({ workers: 1 });
 before(() => gateway.start());
 after(() => gateway.remove());
 
-const responding = (code) => `export default { fetch: async (q, env) => Response.json(await (${code})) };`;
+const responding = (code) => `export default { fetch: async (q, env, ctx) => Response.json(await (${code})) };`;
 const worker = (name, source, bindings, more) => gateway.module(name, source, { workersMode: true, bindings, ...more });
 const routeOf = (name, modules = [name]) => ({ name, paths: [`/${name}`], methods: ['*'], modules });
 
@@ -57,10 +57,10 @@ test('a large KV value is rejected with the limit', async () => {
 test('the target of a service binding is a library in the same namespace, and loops end', async () => {
     await gateway.put('namespace', { name: 'other' });
     await worker('inner', responding('"foreign"'), {}, { namespace: 'other' });
-    await worker('outer', responding('["outer", await (await env.INNER.fetch(q)).json()]'), { INNER: { service: 'inner' } });
+    await worker('outer', responding('["outer", await (await env.INNER.fetch(q)).json()]'), { INNER: { service: 'inner', props: { name: 'inner' } } });
     assert.match((await gateway.admin('PUT', '/api/v1/route', routeOf('outer'))).text, /not one of the route's modules/);
     assert.match((await gateway.admin('PUT', '/api/v1/route', routeOf('outer', ['inner', 'outer']))).text, /module not found: inner/);
-    await worker('inner', `await 0; ${responding('"inner"')}`);
+    await worker('inner', `await 0; ${responding('ctx.props.name')}`);
     await gateway.put('route', routeOf('outer', ['inner', 'outer']));
     assert.deepEqual((await gateway.proxy('/outer')).json, ['outer', 'inner']);
     const get = await serve('loop', responding('env.SELF.fetch(q).then((r) => r.json(), String)'), { SELF: { service: 'loop' } });

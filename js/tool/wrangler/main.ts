@@ -1,0 +1,44 @@
+// The translator of Wrangler projects (decision 0205).
+// src/config/load/wrangler_projects.h describes its result.
+
+import { Disk, join, type Content } from "./disk";
+import { listed } from "./listed";
+import { Project, type Context } from "./project";
+import { ProjectError, type Table } from "./section";
+import { standalone } from "./standalone";
+
+interface Input extends Omit<Context, "disk" | "warn"> {
+    // The name of the file that takes the place of a DGate file, or the modules of one.
+    subject: string | { file: string; name?: string; namespace?: string }[];
+}
+
+const bundlingOf = (projects: Project[]): Table => Object.fromEntries(projects.map(({ main = "", esbuild }) => [main, esbuild]));
+
+function translate({ subject, options }: Input, context: Context): Table {
+    if (typeof subject === "string") {
+        const project = new Project(subject, context);
+        return { document: standalone(project, options), bundling: bundlingOf([project]) };
+    }
+    const all = subject.map(({ file, name, namespace }) => {
+        if (options.host !== undefined) throw new ProjectError(file, "--host has no effect, because the DGate file has the hosts");
+        if (options.main !== undefined && file !== subject[0]?.file) throw new ProjectError(file, "--main is for one project: set main in the wrangler files");
+        const project = new Project(join(".", file), context);
+        return { name: name ?? project.name, namespace, project };
+    });
+    return { ...listed(all, options), bundling: bundlingOf(all.map(({ project }) => project)) };
+}
+
+function main(input: Input, load: (path: string) => Content): object {
+    const disk = new Disk(load);
+    const warnings = new Set<string>();
+    const locate = (file: string, text: string): string => (file === input.subject ? text : `${file}: ${text}`);
+    const done = (result: Table): object => ({ ...result, warnings: [...warnings], inputs: disk.inputs() });
+    try {
+        return done(translate(input, { ...input, disk, warn: (file, text) => void warnings.add(locate(file, text)) }));
+    } catch (error) {
+        if (error instanceof ProjectError) return done({ error: locate(error.file, error.message) });
+        throw error;
+    }
+}
+
+Object.assign(globalThis, { main });

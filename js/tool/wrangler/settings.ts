@@ -1,0 +1,89 @@
+// Parses a wrangler file, selects its environment, and rejects what DGate cannot provide.
+
+import { parse as parseJsonc, printParseErrorCode, type ParseError } from "jsonc-parser";
+import { parse as parseToml, TomlError } from "smol-toml";
+
+import { isTable, ProjectError, Section, type Table } from "./section";
+
+const words = (text: string): string[] => text.trim().split(/\s+/);
+
+const INHERITED = words(`name main compatibility_date compatibility_flags route routes triggers assets rules alias tsconfig
+    jsx_factory jsx_fragment build limits`);
+const PER_ENVIRONMENT = words("vars define kv_namespaces services hyperdrive");
+// They concern Cloudflare's account and dashboard, or Wrangler's own output.
+const IGNORED = words(`$schema account_id zone_id workers_dev preview_urls observability placement logpush upload_source_maps dev minify
+    keep_vars keep_names no_bundle node_compat send_metrics usage_model type compliance_region migrations secrets base_dir
+    preserve_file_names find_additional_modules`);
+
+const UNSUPPORTED = new Map([
+    ["d1_databases", "D1"],
+    ["r2_buckets", "R2"],
+    ["durable_objects", "Durable Objects"],
+    ["queues", "Queues"],
+    ["ratelimits", "rate limit bindings"],
+    ["site", "Workers Sites"],
+    ["pages_build_output_dir", "Pages"],
+    ...words("send_email unsafe containers wasm_modules text_blobs data_blobs tail_consumers logfwdr").map((key): [string, string] => [key, key]),
+]);
+
+const AFFECTS_ROUTING = /rout|asset|worker_?first|handling|domain|pattern|access/i;
+
+function parseJson(file: string, text: string): Table {
+    const errors: ParseError[] = [];
+    const value: unknown = parseJsonc(text, errors, { allowTrailingComma: true });
+    const [first] = errors;
+    if (first !== undefined) throw new ProjectError(file, `line ${text.slice(0, first.offset).split("\n").length}: invalid JSON: ${printParseErrorCode(first.error)}`);
+    if (!isTable(value)) throw new ProjectError(file, "expected an object");
+    return value;
+}
+
+function parse(file: string, text: string): Table {
+    try {
+        return file.endsWith(".toml") ? parseToml(text) : parseJson(file, text);
+    } catch (error) {
+        throw error instanceof TomlError ? new ProjectError(file, `line ${error.line}: ${error.message.split("\n")[0]}`) : error;
+    }
+}
+
+const childrenOf = (value: unknown): unknown[] | undefined => (typeof value === "object" && value !== null ? Object.values(value) : undefined);
+const isEmpty = (value: unknown): boolean => childrenOf(value)?.every(isEmpty) ?? value === null;
+
+function namesIn(value: unknown, key: string): string[] {
+    return isTable(value) && typeof value[key] === "string" ? [value[key]] : (childrenOf(value) ?? []).flatMap((child) => namesIn(child, key));
+}
+
+function checkKeys(settings: Section, warn: (text: string) => void): void {
+    const errors: string[] = [];
+    for (const [key, value] of Object.entries(settings.values)) {
+        if ([...INHERITED, ...PER_ENVIRONMENT, ...IGNORED].includes(key) || isEmpty(value)) continue;
+        const bindings = namesIn(value, "binding");
+        const names = (bindings.length > 0 ? bindings : namesIn(value, "name")).join(", ");
+        if (bindings.length > 0 || UNSUPPORTED.has(key)) errors.push(`${key}: DGate does not support ${UNSUPPORTED.get(key) ?? "this kind of binding"}${names && ` (${names})`}`);
+        else if (AFFECTS_ROUTING.test(key)) errors.push(`${key}: unknown key, which may affect routing`);
+        else warn(`${key}: unknown key`);
+    }
+    if (errors.length > 0) throw new ProjectError(settings.file, errors.join("; "));
+}
+
+function selectEnvironment(top: Section, environments: Section, name: string): Section {
+    if (!environments.keys.includes(name)) top.fail("env", `there is no environment "${name}"; the file has ${environments.keys.join(", ")}`);
+    const own = environments.section(name).values;
+    const hasRoutes = "route" in own || "routes" in own;
+    const isInherited = (key: string): boolean => (/^routes?$/.test(key) ? !hasRoutes : INHERITED.includes(key) || key === "site" || AFFECTS_ROUTING.test(key));
+    const inherited = Object.fromEntries(Object.entries(top.values).filter(([key]) => isInherited(key)));
+    return new Section({ ...inherited, name: `${top.required("name")}-${name}`, ...own }, top.file);
+}
+
+export function readSettings(file: string, text: string, environment: string | undefined, warn: (text: string) => void): Section {
+    const { env = {}, ...values } = parse(file, text);
+    let settings = new Section({ name: "worker", ...values }, file);
+    const environments = settings.section("env", env as Table);
+    if (environment !== undefined && environments.keys.length > 0) {
+        settings = selectEnvironment(settings, environments, environment);
+    } else if (environment !== undefined) {
+        warn(`the file has no environments, so "${environment}" gets its top-level settings`);
+        settings.values.name = `${settings.required("name")}-${environment}`;
+    }
+    checkKeys(settings, warn);
+    return settings;
+}

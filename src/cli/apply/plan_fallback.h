@@ -1,0 +1,12 @@
+/* Fallback check: a namespace without a domain may serve all hosts, until a domain is added
+ * (docs/reference/route-matching.md). The author of a wrangler file has asked for no such change. */
+#ifndef CLI_APPLY_PLAN_FALLBACK_H
+#define CLI_APPLY_PLAN_FALLBACK_H
+
+#include "cli/client/client.h"
+
+/* Reports an error and returns false if the domains of the request body would take that role from a
+ * namespace with routes. It considers only what the caller may read. */
+bool plan_fallback_check(struct client *c, const json_t *body) __attribute__((warn_unused_result));
+
+#endif

@@ -1,0 +1,41 @@
+/* Wrangler projects in the CLI: their options, which apply to the whole process, and the call of
+ * the translator in dgate-runtime. */
+#ifndef CLI_RESOURCE_WRANGLER_TOOL_H
+#define CLI_RESOURCE_WRANGLER_TOOL_H
+
+#include <jansson.h>
+
+#include "base/arguments.h"
+
+#define WRANGLER_TOOL_ENV                                                                          \
+    {                                                                                              \
+        "--env", NULL, "NAME", "environment of a wrangler file (default: $CLOUDFLARE_ENV)"         \
+    }
+#define WRANGLER_TOOL_MAIN                                                                         \
+    {                                                                                              \
+        "--main", NULL, "FILE", "entry file, in place of main in a wrangler file"                  \
+    }
+#define WRANGLER_TOOL_HOST                                                                         \
+    {                                                                                              \
+        "--host", NULL, "ADDRESS", "site address, in place of the routes in a wrangler file"       \
+    }
+#define WRANGLER_TOOL_OPTIONS WRANGLER_TOOL_ENV, WRANGLER_TOOL_MAIN, WRANGLER_TOOL_HOST
+
+enum { WRANGLER_TOOL_OPTION_COUNT = 3 };
+
+/* Keeps the value and returns true if the option is one of those. */
+bool wrangler_tool_take(const struct usage_option *option, const char *value);
+
+/* Sets a member of Options in js/tool/wrangler/project.ts, unless value is NULL or empty. */
+void wrangler_tool_set(const char *name, const char *value);
+
+/* Adopts the options with which the server of that configuration file was started. */
+void wrangler_tool_restore(const char *path);
+
+/* A wrangler_projects_translate_fn. */
+json_t *wrangler_tool_translate(const char *path, json_t *subject);
+
+/* Reports an error and returns false if an option was given, but no file had a project. */
+bool wrangler_tool_check_used(void) __attribute__((warn_unused_result));
+
+#endif

@@ -1,0 +1,94 @@
+// Wrangler projects in dev, run, check, diff and apply, and behind the guards of a site.
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import test from 'node:test';
+import { DGATE, FREE_PORTS, dgate, startDev } from '../lib/dgate.mjs';
+import { freePort, request, until, withGateway } from '../lib/gateway.mjs';
+import { npmProject, writeFiles } from '../lib/npm_project.mjs';
+
+const HEAD = 'name = "shop"\nmain = "index.js"\n';
+const responding = (code) => `export default { fetch: async (q, env) => Response.json(${code}), scheduled() {} };`;
+
+test('dev follows .dev.vars and new assets, and keeps KV data', async (t) => {
+    const dir = npmProject(t, {
+        'wrangler.toml': 'name = "shop"\nassets.directory = "public"\nkv_namespaces = [{ binding = "KV" }]\nroute = "shop.example.com/a"\n',
+        'app.js': responding('[env.TOKEN, await env.KV.get("seen"), await env.KV.put("seen", "yes")].slice(0, 2)'),
+        '.dev.vars': 'TOKEN=one', 'public/a.txt': 'a',
+    });
+    const args = [...FREE_PORTS, '--main', 'app.js'];
+    const dev = await startDev(t, dir, args);
+    assert.deepEqual((await dev.get('/')).json, ['one', null]);
+    await dev.save(() => writeFiles(dir, { '.dev.vars': '' }));
+    assert.deepEqual((await dev.get('/')).json, [null, 'yes']);
+    await dev.save(() => writeFiles(dir, { 'public/new/b.txt': 'b' }));
+    const { text, headers } = await dev.get('/new/b.txt');
+    assert.equal(text, 'b');
+    assert.equal((await dev.get('/new/b.txt', { headers: { 'if-none-match': headers.etag } })).status, 304);
+    dev.child.kill('SIGINT');
+    await dev.exited;
+    assert.equal(readFileSync(join(dir, '.dgate/dev/.gitignore'), 'utf8'), '*\n');
+    assert.deepEqual((await (await startDev(t, dir, args)).get('/')).json, [null, 'yes']);
+});
+
+test('check names what cannot work', async (t) => {
+    const dir = npmProject(t, { 'index.js': responding('1'), 'public/a.txt': 'a' });
+    for (const [text, expected, ...args] of [
+        ['d1_databases = [{ binding = "DB" }]\ndurable_objects.bindings = [{ name = "ROOMS" }]\nfuture.binding = "NEW"', /support D1 \(DB\).*Durable Objects \(ROOMS\).*future: .*\(NEW\)/],
+        ['[assets]\ndirectory = "public"\nrun_worker_frist = true', /assets\.run_worker_frist: unknown key/],
+        ['run_worker_first = true', /run_worker_first: unknown key, which may affect routing/],
+        ['[env.live]', /no environment "life"; the file has live/, '--env', 'life'],
+        ['vars = {', /wrangler\.toml: line 3/],
+    ]) {
+        writeFiles(dir, { 'wrangler.toml': HEAD + text });
+        const { status, stderr } = await dgate(dir, ['check', ...args]);
+        assert.match(stderr, expected);
+        assert.equal(status, 1);
+    }
+});
+
+test('apply needs a host, uses a namespace of its own, and leaves other hosts alone', (t) => withGateway({ workers: 1 }, async (gateway) => {
+    const dir = npmProject(t, {
+        'wrangler.toml': `${HEAD}triggers.crons = ["0 3 * * 1,2-6/2"]\n[env.live]\nvars.N = 1\nroutes = ["http://shop.test/api/*", "http://shop.test/v*"]`,
+        'index.js': responding('env'), '.dev.vars': 'TOKEN=local',
+    });
+    const run = (...args) => dgate(dir, args, { env: { DGATE_ADMIN_API: gateway.adminUrl } });
+    const get = (host, path) => gateway.proxy(path, { headers: { host } });
+    await gateway.put('route', { name: 'old', paths: ['/**'], methods: ['GET'], policies: { respond: { text: 'old' } } });
+    assert.match((await run('apply')).stderr, /needs a host/);
+    assert.match((await run('apply', '--host', 'http://shop.test', '-n', 'default')).stderr, /would no longer serve the other hosts/);
+    assert.match((await run('apply', '--env', 'live')).stderr, /applied/);
+    assert.deepEqual([(await get('shop.test', '/api/a')).json, (await get('shop.test', '/v1/a')).json, (await get('shop.test', '/a')).status], [{ N: 1 }, { N: 1 }, 404]);
+    assert.equal((await get('other.test', '/api/a')).text, 'old');
+    assert.deepEqual((await gateway.admin('GET', '/api/v1/module/shop-live/shop-live')).json.data.schedules, ['0 3 * * 0,1-5/2']);
+    assert.equal((await run('diff', '--env', 'live')).status, 0);
+}));
+
+test('a site guards the assets, and a reload keeps the environment of run', async (t) => {
+    const port = await freePort();
+    const wrangler = (n) => `${HEAD}env.live.vars.N = ${n}\n[assets]\ndirectory = "public"\nrun_worker_first = ["/paid/*"]\n`;
+    const dir = npmProject(t, {
+        'dgate.yaml': `workers: 1\nproxy: { host: 127.0.0.1, port: ${port} }\nadmin: { port: 0 }\nsites:\n  http://localhost:\n    module: app/wrangler.toml\n`
+            + '    /staff/**: { access: 10.0.0.0/8 }\n    /plan.html: { access: 10.0.0.0/8 }\n    /team/**: { guard: ./team.js }\n',
+        'team.js': 'export const requestModifier = (ctx) => ctx.request().headers.has("x-team");',
+        'app/wrangler.toml': wrangler(1), 'app/index.js': responding('[env.N, env.TOKEN]'), 'app/.dev.vars': 'TOKEN=local', 'app/public/open.txt': 'open',
+        ...Object.fromEntries(['staff/a.txt', 'staff/index.html', 'plan.html', 'paid/a.txt', 'team/a.txt'].map((name) => [`app/public/${name}`, 'private'])),
+    });
+    const server = spawn(DGATE, ['run', '--env', 'live'], { cwd: dir, stdio: ['ignore', 'ignore', 'inherit'] });
+    const exited = once(server, 'close');
+    const get = (path, headers) => request(`http://127.0.0.1:${port}`, { path, headers: { host: 'localhost', ...headers } });
+    try {
+        await until('the site is served', () => get('/open.txt').then(({ text }) => text === 'open', () => false), 60000);
+        for (const path of ['/staff/a.txt', '/staff/', '/staff%2Fa.txt', '//staff/a.txt', '/plan', '/team/a.txt', '/paid/a.txt', '/%70aid/a.txt', '/paid%2Fa.txt', '//paid/a.txt'])
+            assert.notEqual((await get(path)).text, 'private', path);
+        assert.equal((await get('/team/a.txt', { 'x-team': '1' })).text, 'private');
+        writeFiles(dir, { 'app/wrangler.toml': wrangler(2) });
+        assert.equal((await dgate(dir, ['reload'])).status, 0);
+        assert.deepEqual((await get('/')).json, [2, null]);
+    } finally {
+        server.kill();
+        await exited;
+    }
+});
