@@ -39,6 +39,7 @@ function awaiter(self: unknown, args: ArrayLike<unknown> | undefined, _type: unk
     });
 }
 
+// tslib assigns its own helper to the global, which must neither throw nor replace this one.
 export function installAwaiter(): void {
-    Object.defineProperty(globalThis, "__awaiter", { value: awaiter });
+    Object.defineProperty(globalThis, "__awaiter", { get: () => awaiter, set() {} });
 }
