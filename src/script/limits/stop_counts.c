@@ -27,11 +27,22 @@ static void trip(const struct script_run *r, uint32_t stops)
         host->trip_breaker(host->user, &site, r->x->client, stops);
 }
 
+static bool is_counted(const struct script_run *r)
+{
+    return r->vm->limits.stops_max > 0 && (r->calling || r->has_websocket) && r->x != NULL &&
+           r->x->client.len > 0;
+}
+
+void stop_counts_trip(const struct script_run *r)
+{
+    if (is_counted(r))
+        trip(r, 1);
+}
+
 void stop_counts_add_stop(const struct script_run *r)
 {
     struct script_vm *vm = r->vm;
-    if (vm->limits.stops_max == 0 || (!r->calling && !r->has_websocket) || r->x == NULL ||
-        r->x->client.len == 0)
+    if (!is_counted(r))
         return;
     const uint64_t now = loop_now_ms(vm->loop);
     const uint64_t key = key_of(r);

@@ -27,6 +27,9 @@ struct stop_counts {
  * because a realm is released are not their client's fault, and must not be counted. */
 void stop_counts_add_stop(const struct script_run *r);
 
+/* Trips the breaker at once, for a call that held its worker longer than any limit allows. */
+void stop_counts_trip(const struct script_run *r);
+
 /* Returns true if limits have lately terminated a tenth of the calls of the run's client in its
  * program. */
 bool stop_counts_is_offender(const struct script_run *r);

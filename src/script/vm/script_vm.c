@@ -18,6 +18,7 @@
 #include "script/jsc/mmap.h"
 #include "script/jsc/process_memory.h"
 #include "script/jsc/wasm_engine.h"
+#include "script/limits/regexp_watch.h"
 #include "script/programs/script_program.h"
 #include "script/runs/script_background.h"
 #include "script/runs/script_job.h"
@@ -221,6 +222,7 @@ void script_vm_start(struct script_vm *vm)
         return;
     vm->has_started = true;
     script_vm_prepare_process();
+    regexp_watch_start(vm);
     vm->base_bytes = heap_memory_bytes();
     heap_ledger_limit_buffers(vm->limits.buffers_max);
     timeout_set(&vm->housekeeping, HOUSEKEEPING_MS);
@@ -237,6 +239,7 @@ void script_vm_destroy(struct script_vm *vm)
         return;
     assert(vm->entry == NULL);
     script_wait_until_drop_all(vm);
+    regexp_watch_stop(vm);
     script_discard_finish(vm);
     script_background_finish(vm);
     loop_unschedule(&vm->deferred);

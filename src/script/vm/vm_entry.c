@@ -17,6 +17,7 @@
 #include "script/jsc/jsc_private.h"
 #include "script/jsc/mmap.h"
 #include "script/jsc/process_memory.h"
+#include "script/limits/regexp_watch.h"
 #include "script/programs/script_program.h"
 #include "script/runs/script_run.h"
 
@@ -137,6 +138,31 @@ static void settle_extension(struct vm_entry *e)
         debit_burst(e, used - limit);
 }
 
+static_assert(REGEXP_WATCH_SUSPECT_MS >= 2 * SLICE_MS, "code that polls must not be suspect");
+
+/* Terminates a request's code after a match that the engine may have cut off, whatever CPU time it
+ * has left: "no match" could admit the request. */
+static void check_matches(struct vm_entry *e)
+{
+    const uint32_t ms = regexp_watch_take_ms();
+    const struct script_run *r = e->blamed;
+    if (ms == 0 || r == NULL || e->stopped != SCRIPT_OK || r->module->bounds_work ||
+        r->function == SCRIPT_TOP_LEVEL || r->function == SCRIPT_SCHEDULED)
+        return;
+    const struct script_vm *vm = e->vm;
+    const struct script_line line = {
+        .level = LOG_WARN,
+        .text =
+            STR("a regular expression took 200 ms or 64 MiB, which counts as exceeding the limit "
+                "cpu: avoid nested quantifiers such as (a+)+, or limit the input's length"),
+    };
+    e->stopped = SCRIPT_CPU;
+    if (vm->host.log != NULL)
+        vm->host.log(vm->host.user, &e->site, &line);
+    if (vm->limits.cpu_ceiling_ms > 0 && ms > vm->limits.cpu_ceiling_ms)
+        stop_counts_trip(r);
+}
+
 static bool on_slice(JSContextRef ctx, void *user)
 {
     struct js_shard *shard = user;
@@ -148,6 +174,7 @@ static bool on_slice(JSContextRef ctx, void *user)
         return false;
     }
     e->is_long = true;
+    check_matches(e);
     const uint64_t left = remaining_extended_ns(e);
     if (e->stopped == SCRIPT_OK && left == 0)
         e->stopped = SCRIPT_CPU;
@@ -176,6 +203,7 @@ bool vm_entry_tick(void)
     struct vm_entry *e = current != NULL ? current->entry : NULL;
     if (e == NULL)
         return false;
+    check_matches(e);
     if (e->stopped == SCRIPT_OK && remaining_extended_ns(e) == 0)
         e->stopped = SCRIPT_CPU;
     return e->stopped != SCRIPT_OK;
@@ -411,6 +439,7 @@ enum script_status vm_entry_end(struct vm_entry *e)
 {
     struct script_vm *vm = e->vm;
     assert(vm->entry == e);
+    check_matches(e);
     vm->entry = NULL;
     heap_ledger_select(NULL);
     loop_invalidate_clock(vm->loop);

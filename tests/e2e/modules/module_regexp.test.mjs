@@ -1,0 +1,27 @@
+// Regular expressions that backtrack.
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { withGateway } from '../lib/gateway.mjs';
+
+// The engine gives up before it tries the second alternative, which would match.
+const GUARD = `export function requestModifier(ctx) {
+    if (/^(a+)+$|forbidden/.test(ctx.query().get("q"))) return new Response("denied", { status: 403 });
+}
+export const requestHandler = () => new Response("admitted");`;
+
+async function serve(gateway) {
+    await gateway.module('m', GUARD);
+    await gateway.put('route', { name: 'm', paths: ['/'], methods: ['GET'], modules: ['m'] });
+    return (q, address) => gateway.proxy(`/?q=${q}`, { headers: { 'X-Forwarded-For': address }, timeout: 120000 });
+}
+
+test('a match that the engine cuts off fails its request, within any CPU limit, and the worker survives', () =>
+    withGateway({ workers: 1, proxy: { x_forwarded_for_depth: 1 }, limits: { module_cpu_ms: 60000 } }, async (gateway) => {
+        const ask = await serve(gateway);
+        const [{ pid }] = gateway.children('worker');
+        assert.equal((await ask('aa-forbidden', '192.0.2.1')).text, 'denied');
+        assert.match((await ask(`${'a'.repeat(40)}-forbidden`, '192.0.2.1')).text, /module_cpu_limit/);
+        await gateway.logged(/a regular expression took 200 ms/);
+        assert.equal((await ask('b', '192.0.2.2')).text, 'admitted');
+        assert.equal(gateway.children('worker')[0].pid, pid);
+    }));
