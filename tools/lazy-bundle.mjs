@@ -34,7 +34,7 @@ const PARTS = [
     /^web\/subtle\/(asymmetric_keys|ciphers|derivations|jwk|pkcs8)$/,
     /^web\/subtle\//,
     /^web\/(url|search_params$)/,
-    /^web\/(blob$|caches|clone|compression|form_data|messages)/,
+    /^web\/(blob$|caches|clone|compression|form_data|legacy_encodings|messages|scheduler|workers_streams)/,
     /^builtins\/(?!index$|http$)|^jwt$/,
     /^script_/,
     /^web\/(abort|events)$/,

@@ -7,6 +7,7 @@ import { enterRest } from "./continuation";
 import { beginCall, currentContext, currentRequest, SLOT_MASK, switchContext, visitNumber, type AsyncContext } from "./current";
 import { FETCH_URL, FUNCTIONS, Kind, type AnyFunction, type Handler } from "./exports";
 import { logLine } from "./console";
+import { describeUncaught } from "./error_report";
 import { describe, GatewayError, typeOf } from "./errors";
 import { denialOf, deny, errorStatus, GUARD_HANDLER } from "./guard";
 import { host, Level, Outcome } from "./host";
@@ -205,7 +206,7 @@ class Call {
     }
 
     private fail(error: unknown): void {
-        host.done(this.handle, this.call, Outcome.Threw, describe(error));
+        host.done(this.handle, this.call, Outcome.Threw, describe(error), describeUncaught(error));
     }
 
     private finish(value: unknown): void {
@@ -395,7 +396,7 @@ export function run(
         drain();
         return resultText(kind, ctx, value) ?? Outcome.Done;
     } catch (failure) {
-        host.done(handle, call, Outcome.Threw, describe(failure));
+        host.done(handle, call, Outcome.Threw, describe(failure), describeUncaught(failure));
         return Outcome.Threw;
     }
 }

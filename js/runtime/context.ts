@@ -18,10 +18,13 @@ import { ScriptContext } from "./script_context";
 import { Upstream } from "./upstream";
 import type { OnEvent } from "./watch_events";
 import { hasBody, moveBody, ownerOf, sourceOf, takeContent } from "./web/body";
+import { takeEncoded } from "./web/encoded_body";
+import { NativeStream } from "./web/native_stream";
 import { pump } from "./web/pump";
 import { ReceivedBody } from "./web/received_body";
 import type { Request as WebRequest } from "./web/request";
 import { headerLines, JSON_LINES, TEXT_LINES, type Response as WebResponse } from "./web/response";
+import type { Stream } from "./web/streams";
 import { webSockets } from "./websocket_hook";
 
 function setFields(fields: Fields, response: WebResponse): void {
@@ -45,6 +48,24 @@ function replaceFields(fields: Fields, response: WebResponse): void {
         if (name === "set-cookie") fields.add(name, value);
         else if (old.get(name) !== value || isAbout) fields.set(name, value);
     });
+}
+
+// A fetched response to HEAD has a length, but no body. The host takes lengths from streams, and reads none for HEAD.
+function keepHeadLength(handle: number, response: WebResponse): void {
+    const length = response.headers.get("content-length") ?? "";
+    if (/^\d+$/.test(length) && host.text(handle, Text.Method) === "HEAD") pump(handle, { read: () => Promise.resolve({ done: true }), cancel() {} }, Number(length));
+}
+
+function sendContent(handle: number, response: WebResponse, content: Uint8Array | NativeStream | Stream): void {
+    ReceivedBody.untouched(content)?.open(); // the client may wait to be asked for it
+    const decoded = sourceOf(content) ?? (content as Uint8Array);
+    const fields = new Fields(handle, Side.Response);
+    setFields(fields, response);
+    const encoded = ifLoaded("./web/encoded_body") ? takeEncoded(handle, content, fields) : undefined;
+    const body = encoded?.body ?? decoded;
+    if (body instanceof Uint8Array) return host.send(handle, response.status, body);
+    pump(handle, body, encoded?.length ?? NativeStream.fixedLengthOf(content));
+    host.send(handle, response.status, undefined);
 }
 
 // Connects the client to the WebSocket of a Response whose status is below 200.
@@ -169,14 +190,11 @@ export class Context {
             ctx.#answered = true;
             return;
         }
-        if (!isText) ReceivedBody.untouched(content)?.open(); // the client may wait to be asked for it
-        const body = isText ? content : (sourceOf(content) ?? (content as Uint8Array | null));
-        setFields(new Fields(handle, Side.Response), response);
-        if (typeof body !== "string" || !postAnswer(handle, response.status, false, body)) {
-            const isWhole = body === null || typeof body === "string" || body instanceof Uint8Array;
-            if (!isWhole) pump(handle, body);
-            host.send(handle, response.status, isWhole ? (body ?? undefined) : undefined);
-        }
+        if (isText || content === null) {
+            setFields(new Fields(handle, Side.Response), response);
+            if (!isText) keepHeadLength(handle, response);
+            if (!isText || !postAnswer(handle, response.status, false, content)) host.send(handle, response.status, content ?? undefined);
+        } else sendContent(handle, response, content);
         ctx.#answered = true;
     }
 

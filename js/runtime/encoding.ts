@@ -1,7 +1,8 @@
-// TextEncoder and TextDecoder (Encoding standard): UTF-8, UTF-16 and windows-1252, which is also what "latin1" means.
+// TextEncoder and TextDecoder (Encoding standard). "latin1" means windows-1252.
 
 import { encode } from "./bytes";
 import { Charset, host } from "./host";
+import { findLegacyEncoding } from "./web/legacy_encodings";
 
 export class TextEncoder {
     get encoding(): string {
@@ -28,8 +29,9 @@ export class TextEncoder {
 
 interface Encoding {
     name: string;
-    charset: Charset | undefined; // undefined: UTF-8
-    unfinished: (bytes: Uint8Array) => number; // bytes of a character that has only begun at the end
+    converter?: string; // the name in ICU of a legacy encoding, which has none of the following
+    charset?: Charset | undefined; // undefined: UTF-8
+    unfinished?: (bytes: Uint8Array) => number; // bytes of a character that has only begun at the end
 }
 
 // The bounds of the byte after a first one (Encoding standard, section 8.1.1).
@@ -80,10 +82,9 @@ function findEncoding(label: unknown): Encoding {
         .replace(/^[\t\n\f\r ]+|[\t\n\f\r ]+$/g, "")
         .toLowerCase();
     if (name === "utf-8") return UTF8;
-    const found = ENCODINGS.find(([, labels]) => labels.split(" ").includes(name));
-    if (found === undefined)
-        throw new RangeError(`the encoding "${name}" is not supported, only utf-8, utf-16le, utf-16be and windows-1252`);
-    return found[0];
+    const found = ENCODINGS.find(([, labels]) => labels.split(" ").includes(name))?.[0] ?? findLegacyEncoding(name);
+    if (found === undefined) throw new RangeError(`the encoding "${name}" is not supported: use a label of the Encoding standard, such as utf-8 or gbk`);
+    return found;
 }
 
 function octetsOf(input: unknown): Uint8Array {
@@ -99,6 +100,7 @@ export class TextDecoder {
     readonly #encoding: Encoding;
     readonly #fatal: boolean;
     readonly #ignoreBOM: boolean;
+    readonly #converter: object | undefined;
     #rest = NONE;
     #begun = false;
 
@@ -106,6 +108,8 @@ export class TextDecoder {
         this.#encoding = findEncoding(label);
         this.#fatal = Boolean(options?.fatal);
         this.#ignoreBOM = Boolean(options?.ignoreBOM);
+        const { converter } = this.#encoding;
+        if (converter !== undefined) this.#converter = host.charsetOpen(converter, this.#fatal);
     }
 
     get encoding(): string {
@@ -129,20 +133,24 @@ export class TextDecoder {
             joined.set(all, this.#rest.length);
             all = joined;
         }
-        const keep = more ? this.#encoding.unfinished(all) : 0;
+        const keep = more ? (this.#encoding.unfinished?.(all) ?? 0) : 0;
         this.#rest = keep > 0 ? all.slice(all.length - keep) : NONE;
         return keep > 0 ? all.subarray(0, all.length - keep) : all;
+    }
+
+    #convert(bytes: Uint8Array, more: boolean): string | undefined {
+        const { charset } = this.#encoding;
+        if (this.#converter !== undefined) return host.charsetDecode(this.#converter, bytes, !more);
+        return charset === undefined ? host.decode(bytes, this.#fatal) : host.decodeAs(bytes, charset, this.#fatal);
     }
 
     decode(input?: unknown, options?: { stream?: unknown } | null): string {
         const more = Boolean(options?.stream);
         const bytes = this.#take(input, more);
-        const { charset, name } = this.#encoding;
-        const text =
-            charset === undefined ? host.decode(bytes, this.#fatal) : host.decodeAs(bytes, charset, this.#fatal);
+        const text = this.#convert(bytes, more);
         if (text === undefined) {
             this.#rest = NONE;
-            throw new TypeError(`the data is not valid ${name}`);
+            throw new TypeError(`the data is not valid ${this.#encoding.name}`);
         }
         const drop = !this.#ignoreBOM && !this.#begun && text.startsWith("\ufeff");
         this.#begun = more && (this.#begun || text !== "");

@@ -127,7 +127,7 @@ export function placeOfCall(f: unknown): string {
     }
 }
 
-function headline(error: unknown): string {
+export function headline(error: unknown): string {
     if (!(error instanceof Error)) return typeof error === "string" ? error : safeString(error);
     const name = error instanceof GatewayError ? "" : String(error.name);
     const message = String(error.message);
@@ -169,33 +169,14 @@ export function describeLine(error: unknown): string {
 }
 
 // The frames that are in modules: the function ("" when it has no name) and its place in the source.
-export function modulePlaces(error: Error): { name: string; at: string }[] {
-    return frames(error)
-        .map((f) => ({ name: f.slice(0, Math.max(0, f.indexOf("@"))), at: framePlace(f) ?? "" }))
-        .filter((f) => f.at !== "");
-}
-
-// As a stack for a log: the headline and the frames that are in modules.
-export function describeStack(error: Error): string {
-    try {
-        const lines = frames(error)
-            .map((f) => ({ at: framePlace(f), name: f.slice(0, Math.max(0, f.indexOf("@"))) }))
-            .filter((f) => f.at !== undefined)
-            .slice(0, 10)
-            .map((f) => (f.name === "" ? `at ${f.at}` : `at ${f.name} (${f.at})`));
-        return [headline(error), ...lines].join(" ");
-    } catch {
-        return "an error that cannot be shown";
+export function modulePlaces(error: Error, max = Infinity): { name: string; at: string }[] {
+    const places = [];
+    for (const frame of frames(error)) {
+        if (places.length >= max) break;
+        const at = framePlace(frame);
+        if (at !== undefined) places.push({ name: frame.slice(0, Math.max(0, frame.indexOf("@"))), at });
     }
-}
-
-// With the frames, if it has any. Never throws, though a proxy may when it is asked what it is.
-export function describeAll(error: unknown): string {
-    try {
-        return error instanceof Error ? describeStack(error) : describe(error);
-    } catch {
-        return describe(error);
-    }
+    return places;
 }
 
 function moduleOfStack(error: Error): string {

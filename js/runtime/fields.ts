@@ -365,6 +365,12 @@ export class Headers {
         return this.#valuesOf("set-cookie");
     }
 
+    // As on Cloudflare Workers.
+    getAll(name: string): string[] {
+        if (headerName(name) !== "set-cookie") throw new TypeError(`getAll() takes only "Set-Cookie": use get("${name}")`);
+        return this.getSetCookie();
+    }
+
     clone(): Headers {
         const copy = new Headers();
         copy.#copy(this, this.#all());

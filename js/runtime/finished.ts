@@ -6,7 +6,7 @@ import type { Called, Link } from "./chain";
 import { logLine } from "./console";
 import { Context } from "./context";
 import { runsAt } from "./continuation";
-import { describeAll } from "./errors";
+import { describeAll } from "./error_report";
 import { Kind, REQUEST_FINISHED, type AnyFunction } from "./exports";
 import { host, Level } from "./host";
 import { ScriptContext } from "./script_context";

@@ -1,6 +1,6 @@
 // The formatting of console.
 
-import { describeStack } from "./errors";
+import { describeAll } from "./error_report";
 
 interface Most {
     text: number; // characters of one argument
@@ -32,7 +32,7 @@ function items(values: Iterable<unknown>, size: number): unknown[] {
 }
 
 function show(value: unknown, seen: Set<object>): string {
-    if (value instanceof Error) return describeStack(value);
+    if (value instanceof Error) return describeAll(value);
     if (typeof value === "bigint") return `${value}n`;
     if (typeof value === "function") return `[Function ${value.name}]`;
     if (typeof value !== "object" || value === null) return String(value);
@@ -44,7 +44,7 @@ function show(value: unknown, seen: Set<object>): string {
         if (typeof v === "function") return `[Function ${v.name}]`;
         if (v instanceof Map) return { Map: items(v, v.size) };
         if (v instanceof Set) return { Set: items(v, v.size) };
-        if (v instanceof Error) return describeStack(v);
+        if (v instanceof Error) return describeAll(v);
         if (v instanceof ArrayBuffer) return `[ArrayBuffer ${v.byteLength}]`;
         if (typeof v === "object" && v !== null) {
             if (seen.has(v)) return "[Circular]";

@@ -187,7 +187,7 @@ export interface Host {
     drain(): void; // runs what promises have put off, within this visit
     alive(handle: number): boolean; // whether that request goes on
     calling(handle: number, call: number): boolean; // whether that call of a request goes on
-    done(handle: number, call: number, outcome: Outcome, text?: string): void;
+    done(handle: number, call: number, outcome: Outcome, text?: string, logText?: string): void;
     // So many more (or fewer) promises keep what belongs to the request after its end.
     keep(handle: number, change: number): void;
     resume(handle: number): boolean; // code of that request runs from here on; false: it has ended
@@ -351,6 +351,7 @@ export interface Host {
     // A chunk, null at the end, or undefined: then the ticket is settled with a chunk, or undefined at the end.
     // With isPeek the chunk stays with the host, and the ID stands for it.
     streamRead(handle: number, id: number, ticket: number, isPeek: boolean): ArrayBuffer | number | null | undefined;
+    streamEncoded(handle: number, id: number): ArrayBuffer | undefined;
     streamCancel(handle: number, id: number): void;
     // The ID of a collector, or undefined if the body needs none. Without a side it is the response of a fetch().
     collectorOpen(handle: number, side: Side | undefined, length: number, max: number, copies: number): number | undefined;
@@ -367,7 +368,7 @@ export interface Host {
     decodeNext(decoder: object, piece: ArrayBuffer | Uint8Array | undefined): ArrayBuffer | undefined;
     decodeEnd(decoder: object): void; // throws when the body may not end here
     // The response's body comes from here: the ticket is settled with the room that the client has, again and again.
-    streamOut(handle: number, ticket: number): void;
+    streamOut(handle: number, ticket: number, length: number): void;
     streamWrite(handle: number, data: Uint8Array): boolean | undefined; // true: wait for the next window
     streamEnd(handle: number, error: string | undefined): void;
 
@@ -384,6 +385,8 @@ export interface Host {
 
     encode(text: string): ArrayBuffer;
     decode(bytes: ArrayBuffer | ArrayBufferView, fatal: boolean): string | undefined;
+    charsetOpen(name: string, fatal: boolean): object;
+    charsetDecode(converter: object, bytes: Uint8Array, isLast: boolean): string | undefined;
     decodeAs(bytes: ArrayBuffer | ArrayBufferView, charset: Charset, fatal: boolean): string | undefined;
     findBytes(bytes: Uint8Array, wanted: Uint8Array, from: number): number; // -1: not there
     now(): number; // milliseconds of a clock that only goes forward

@@ -28,7 +28,8 @@ import { beginCall, setCurrent, sweepRequests, takeWaiting, visitNumber } from "
 import { TextDecoder, TextEncoder } from "./encoding";
 import { installDigits } from "./digits";
 import { makeFunction } from "./dynamic_function";
-import { describe, describeAll, moduleOf } from "./errors";
+import { describeAll } from "./error_report";
+import { describe, moduleOf } from "./errors";
 import { Headers } from "./fields";
 import { process } from "./node/process";
 import { registry } from "./node/registry";

@@ -4,6 +4,7 @@
 import { drain, isThenable, settled } from "./budget";
 import { Context } from "./context";
 import { currentRequest, type RequestState } from "./current";
+import { describeUncaught } from "./error_report";
 import { describe, GatewayError, typeOf } from "./errors";
 import type { AnyFunction } from "./exports";
 import { Fields } from "./fields";
@@ -95,7 +96,7 @@ class UpstreamModifierContext extends PolicyContext {
 // The calls of the host for one run of a handler.
 class Calls {
     #number: number | undefined; // of the call in progress
-    #early: [Outcome, string | undefined] | undefined; // the result, if it came between two calls
+    #early: [outcome: Outcome, text: string | undefined, logText: string | undefined] | undefined; // the result, if it came between two calls
     isFinished = false;
 
     constructor(
@@ -105,11 +106,11 @@ class Calls {
         this.#number = number;
     }
 
-    end(outcome: Outcome, text?: string): void {
+    end(outcome: Outcome, text?: string, logText?: string): void {
         const number = this.#number;
         this.#number = undefined;
-        if (number === undefined) this.#early = [outcome, text];
-        else host.done(this.handle, number, outcome, text);
+        if (number === undefined) this.#early = [outcome, text, logText];
+        else host.done(this.handle, number, outcome, text, logText);
     }
 
     resume(number: number): void {
@@ -123,7 +124,7 @@ class Calls {
     complete(f: () => unknown, textOf: (value: unknown) => string | undefined): Outcome | string {
         const fail = (error: unknown): void => {
             this.isFinished = true;
-            this.end(Outcome.Threw, describe(error));
+            this.end(Outcome.Threw, describe(error), describeUncaught(error));
         };
         const succeed = (value: unknown): void => {
             this.isFinished = true;

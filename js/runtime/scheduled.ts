@@ -3,7 +3,8 @@
 
 import { drain, settled } from "./budget";
 import { makeEnvironment } from "./environment";
-import { describe, describeLine, GatewayError } from "./errors";
+import { describeUncaught } from "./error_report";
+import { describeLine, GatewayError } from "./errors";
 import { scheduledOf, selectedOf, type AnyFunction } from "./exports";
 import { host, Outcome } from "./host";
 import { parseOptions } from "./options";
@@ -26,7 +27,7 @@ export function runScheduled(program: Program, handle: number, call: number, eve
     const waitUntil = (promise: unknown): void => {
         unsettled++;
         settled(Promise.resolve(promise), release, (error) => {
-            failure ??= describe(error);
+            failure ??= describeUncaught(error);
             release();
         });
     };

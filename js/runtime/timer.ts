@@ -4,7 +4,8 @@
 import { backgroundForTimer } from "./background";
 import { addWaiting, currentContext, isCurrent, removeWaiting, requireCurrent, switchContext, type AsyncContext, type Waiting } from "./current";
 import { logLine } from "./console";
-import { describeAll, moduleOf } from "./errors";
+import { describeAll } from "./error_report";
+import { moduleOf } from "./errors";
 import { host, Level } from "./host";
 import { isLate, isParked } from "./request_end";
 import { toolHook } from "./tool_hook";

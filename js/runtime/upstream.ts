@@ -228,7 +228,7 @@ export class Upstream {
 
     static send(u: Upstream): void {
         const out = u.#out;
-        if (out !== undefined) pump(u.#handle, isStream(out) ? (out.getReader() as Source) : nativeSource(out));
+        if (out !== undefined) pump(u.#handle, isStream(out) ? (out.getReader() as Source) : nativeSource(out), NativeStream.fixedLengthOf(out));
     }
 
     watchEvents(options: unknown): void {

@@ -3,7 +3,7 @@
 
 import { drain, isThenable, settled } from "./budget";
 import { currentRequest } from "./current";
-import { describe } from "./errors";
+import { describeUncaught } from "./error_report";
 import { host, Outcome } from "./host";
 import { namesText } from "./json_members";
 
@@ -31,7 +31,7 @@ export function watchEvents(handle: number, options: unknown): OnEvent {
 }
 
 export function runEvent(handle: number, call: number, onEvent: OnEvent, text: string): Outcome | string {
-    const fail = (error: unknown): void => host.done(handle, call, Outcome.Threw, describe(error));
+    const fail = (error: unknown): void => host.done(handle, call, Outcome.Threw, describeUncaught(error));
     const isEnd = text === END_MARK;
     const isOpening = isEnd || text.startsWith(OPENING_MARK);
     let event: unknown;

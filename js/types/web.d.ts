@@ -8,6 +8,8 @@ declare class Headers {
     has(name: string): boolean;
     delete(name: string): void;
     getSetCookie(): string[];
+    /** Only for "Set-Cookie", as on Cloudflare Workers. */
+    getAll(name: string): string[];
     values(): IterableIterator<string>;
     values(name: string): string[];
     keys(): IterableIterator<string>;
@@ -778,6 +780,10 @@ interface DGateSubtleCrypto {
 }
 
 declare const crypto: {
+    DigestStream: new (algorithm: string | { name: string }) => WritableStream<DGateBufferSource | string> & {
+        readonly digest: Promise<ArrayBuffer>;
+        readonly bytesWritten: bigint;
+    };
     readonly subtle: DGateSubtleCrypto;
     /** At most 65536 bytes. */
     getRandomValues<T extends ArrayBufferView>(view: T): T;
@@ -882,3 +888,16 @@ declare namespace WebAssembly {
     /** For feature detection: it takes at most 64 KiB. */
     function validate(bytes: ArrayBuffer | ArrayBufferView): boolean;
 }
+
+declare class IdentityTransformStream extends TransformStream<DGateBufferSource | string, Uint8Array> {
+    constructor(strategy?: { highWaterMark?: number | bigint });
+}
+
+/** As a body, it is sent with Content-Length. More or fewer bytes are an error. */
+declare class FixedLengthStream extends IdentityTransformStream {
+    constructor(length: number | bigint, strategy?: { highWaterMark?: number | bigint });
+}
+
+declare const scheduler: {
+    wait(ms: number, options?: { signal?: AbortSignal }): Promise<void>;
+};

@@ -13,6 +13,7 @@ enum node_overload_kind {
     NODE_OVERLOAD_DESCRIPTORS,
     NODE_OVERLOAD_TERMINATION,
     NODE_OVERLOAD_FETCH_POOL,
+    NODE_OVERLOAD_SOCKETS,
 };
 
 struct node_overload_subject {

@@ -43,7 +43,8 @@ static void log_failure(const struct proxy_request *r)
 {
     const struct proxy_failure *f = &r->failure;
     enum log_level level = f->status >= 500 ? LOG_WARN : LOG_DEBUG;
-    if (proxy_error_report(r, f->detail) || !log_enabled(level))
+    const struct str text = f->log_text.len > 0 ? f->log_text : f->detail;
+    if (proxy_error_report(r, text) || !log_enabled(level))
         return;
     uint64_t omitted = 0;
     if (is_shed(f->code) && !may_log_shed(r, &omitted))
@@ -70,7 +71,7 @@ static void log_failure(const struct proxy_request *r)
         (void)snprintf(count, sizeof(count), "%llu", (unsigned long long)omitted);
         fields[n++] = (struct log_field){"omitted", str_of(count)};
     }
-    log_write_fields(level, "proxy", f->detail, fields, n);
+    log_write_fields(level, "proxy", text, fields, n);
 }
 
 uint16_t proxy_error_status(const struct proxy_failure *failure)

@@ -290,6 +290,7 @@ struct proxy_failure {
     uint16_t status;      /* 0 when passed to proxy_error_fail(): the status of the code */
     const char *message;
     struct str detail;
+    struct str log_text;                     /* replaces detail in logs; may be empty */
     const struct proxy_rejection *rejection; /* NULL: the gateway has failed the request */
     const char *limit;                       /* the module limit that was exceeded; NULL: none */
     struct str module;                       /* the module that failed; empty: none */

@@ -203,7 +203,8 @@ struct script_host {
     enum log_level log_level;
     /* Called before JavaScript runs, and with NULL afterwards. Used for the scoreboard. */
     void (*running)(void *user, const struct script_call_site *what);
-    /* A long run of JavaScript has advanced or ended, so the thread does not hang. May be NULL. */
+    /* A long run of JavaScript has advanced or ended, so the thread does not hang. Must be
+     * async-signal-safe. May be NULL. */
     void (*progressed)(void *user);
     /* Records statistics. May be called while JavaScript runs. May be NULL. */
     void (*called)(void *user, const struct script_call *call);
@@ -222,6 +223,8 @@ struct script_host {
     void (*discarded)(void *user, struct str ns, struct str route);
     /* A full connection pool has rejected a fetch() of that namespace. May be NULL. */
     void (*fetch_shed)(void *user, struct str ns, const char *reason);
+    /* Requests of that namespace leave their sockets open. May be NULL. */
+    void (*sockets_leaked)(void *user, struct str ns, const char *reason);
     /* A program has loaded the module that site names, whose compiled code is js. why is what is
      * wrong with its exports, or empty. May be NULL. */
     void (*export_fault)(void *user, const struct script_call_site *site, struct str js,
@@ -467,6 +470,7 @@ struct script_exchange {
     /* A module streams the response body: that of its own response if response_sent, else a
      * replacement for the upstream body. script_run_pull() requests the data. */
     bool streams_body;
+    int64_t stream_length;   /* of that stream; -1: unknown */
     bool handles_body_error; /* that stream goes on after the upstream's body has failed */
     /* a module listens to request.signal: the run lasts as long as the response */
     bool watches_client;
@@ -626,6 +630,7 @@ struct script_outcome {
     /* FETCH_UPSTREAM: the URL, or empty to let the service choose. On failure: the message for the
      * log and the errorHandler. Valid during done. */
     struct str text;
+    struct str log_text; /* THREW: text with the stack and causes, for logs only; may be empty */
     enum script_limit limit; /* the exceeded limit on failure; SCRIPT_LIMIT_COUNT: none */
     struct str module;   /* module whose function was called last; lives as long as the program */
     struct str function; /* name of that function */

@@ -7,14 +7,14 @@ import { writeFiles } from '../e2e/lib/npm_project.mjs';
 import { install, PROJECT } from '../interop/packages/install.mjs';
 
 /** Serves source at /NAME with the fields of the templates, and allows loopback. Resolves to the bundle. */
-export async function deploy(gateway, name, source) {
+export async function deploy(gateway, name, source, fields = {}) {
     const dir = join(gateway.dir, 'project');
     install();
     writeFiles(dir, {
         'package.json': '{}',
         [`${name}.js`]: source,
         'dgate.yaml': JSON.stringify({
-            modules: [{ name, payloadFile: `${name}.js`, moduleType: 'javascript', scope: 'namespace', background: true }],
+            modules: [{ name, payloadFile: `${name}.js`, moduleType: 'javascript', scope: 'namespace', background: true, ...fields }],
             routes: [{ name, paths: [`/${name}`, `/${name}/**`], methods: ['GET'], modules: [name] }],
         }),
     });

@@ -4,7 +4,8 @@ import { settled } from "../budget";
 import { logLine } from "../console";
 import { requireCurrent, servedRequest, visitNumber } from "../current";
 import { makeEnvironment } from "../environment";
-import { describeAll, moduleOf } from "../errors";
+import { describeAll } from "../error_report";
+import { moduleOf } from "../errors";
 import { host, Level } from "../host";
 import { snapshotRequest } from "../request_end";
 

@@ -16,7 +16,8 @@ export class Charset {
         this.#label = /;\s*charset="?([^";\s]+)/i.exec(contentType ?? "")?.[1]?.toLowerCase() ?? "utf-8";
         if (NOT_ASCII_COMPATIBLE.test(this.#label)) throw new TypeError(`HTMLRewriter cannot parse the charset ${this.#label}, which is not a superset of ASCII`);
         try {
-            this.#decoder = new TextDecoder(this.#label, { ignoreBOM: true });
+            const decoder = new TextDecoder(this.#label, { ignoreBOM: true });
+            this.#decoder = ["utf-8", "windows-1252"].includes(decoder.encoding) ? decoder : undefined;
         } catch {
             this.#decoder = undefined;
         }

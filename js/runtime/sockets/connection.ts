@@ -3,8 +3,9 @@
 
 import { callIn, type Background } from "../background";
 import { logLine } from "../console";
-import { nextTicket, putWaiting, removeWaiting, type RequestState } from "../current";
-import { describeAll, moduleOf } from "../errors";
+import { currentRequest, nextTicket, putWaiting, removeWaiting, type RequestState } from "../current";
+import { describeAll } from "../error_report";
+import { moduleOf } from "../errors";
 import { host, Level, SocketCommand } from "../host";
 import { toolHook } from "../tool_hook";
 
@@ -54,8 +55,10 @@ export class Connection {
     readonly #id: number;
     #isConnected = false;
     #isClosed = false;
+    #isExpired = false; // closed with its request, and the listener does not know
     #isReading = false;
     #isFull = false;
+    #lastWriter = 0; // the handle of a request
     #onDrained: (() => void) | undefined;
 
     constructor(
@@ -100,6 +103,7 @@ export class Connection {
 
     #send(data: string | Uint8Array): void {
         if (this.#isClosed) return;
+        if (!currentRequest().isTopLevel) this.#lastWriter = currentRequest().handle;
         const result = host.socketWrite(this.#handle, this.#id, data);
         this.#isFull = result !== true;
         if (result === undefined) this.#lose();
@@ -108,6 +112,7 @@ export class Connection {
     // Calls done, possibly at once, when the host has all bytes; never if the connection closes first. One at a time.
     write(bytes: Uint8Array, done: () => void): void {
         let rest = bytes;
+        this.#rejectIfExpired();
         while (rest.length > 0 && this.hasRoom) {
             this.writeNow(rest.length > WRITE_MAX ? rest.subarray(0, WRITE_MAX) : rest);
             rest = rest.subarray(WRITE_MAX);
@@ -155,18 +160,28 @@ export class Connection {
     }
 
     #command(command: SocketCommand): void {
+        this.#rejectIfExpired();
         if (!this.#isClosed && !host.socketCommand(this.#handle, this.#id, command)) this.#lose();
     }
 
     // The background has ended, which the host does not report.
-    #lose(): void {
+    #lose(cause = "the instance of its module"): void {
         this.close();
-        const error = codedError("ECONNRESET", `${this.hostname}:${this.port}: the socket was closed with the instance of its module`);
+        const error = codedError("ECONNRESET", `${this.hostname}:${this.port}: the socket was closed with ${cause}`);
         callIn(this.context, () => void Promise.resolve().then(() => this.listener.failed(error)));
+    }
+
+    // An event would make the client reconnect. So only a later request that uses the socket learns of its end.
+    #rejectIfExpired(): void {
+        if (!this.#isExpired || currentRequest().isTopLevel || currentRequest().isEnded) return;
+        this.#isExpired = false;
+        this.#lose("the request that opened it: in Workers mode, create a client in each request");
     }
 
     #fail(text: string): void {
         const code = text.slice(0, text.indexOf(" "));
+        this.#isExpired = code === "ECANCELED" && !host.alive(this.#lastWriter);
+        if (this.#isExpired) return this.close();
         const syscall = this.#isConnected ? (code === "EPIPE" ? "write" : "read") : code === "ENOTFOUND" ? "getaddrinfo" : "connect";
         const place = code === "ENOTFOUND" ? { hostname: this.hostname } : undefined;
         this.close();

@@ -28,3 +28,6 @@ export class BodyOrigin {
 
 // Of the streams that pass such a body on unchanged.
 export const origins = new WeakMap<Stream, BodyOrigin>();
+
+// Of the streams whose length is known, if nothing was read of them.
+export const lengths = new WeakMap<Stream, number>();

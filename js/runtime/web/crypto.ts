@@ -43,6 +43,10 @@ export class Crypto {
         return subtle();
     }
 
+    get DigestStream(): unknown {
+        return (require("./workers_streams") as typeof import("./workers_streams")).DigestStream;
+    }
+
     getRandomValues<T>(view: T): T {
         if (!ArrayBuffer.isView(view)) throw new TypeError("getRandomValues() takes a view of an ArrayBuffer");
         if (!isIntegers(view))

@@ -1,7 +1,7 @@
 // Event, CustomEvent and EventTarget (DOM standard, section 2), for targets that are in no tree.
 
 import { logLine } from "../console";
-import { describe } from "../errors";
+import { describeUncaught } from "../error_report";
 import { Level } from "../host";
 import { toolHook } from "../tool_hook";
 import { domException } from "./dom_exception";
@@ -44,7 +44,7 @@ function call(callback: Callback, target: EventTarget, event: Event, onResult: O
         const result = typeof callback === "function" ? callback.call(target, event) : (callback as { handleEvent: (event: Event) => unknown }).handleEvent(event);
         if (result !== undefined) onResult?.(result);
     } catch (error) {
-        logLine(Level.Error, "", `in an event listener: ${describe(error)}`, error);
+        logLine(Level.Error, "", `in an event listener: ${describeUncaught(error)}`, error);
         toolHook.lost?.(error);
     }
 }

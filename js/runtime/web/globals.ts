@@ -57,5 +57,7 @@ export function defineLazyGlobals(): void {
     setWebSocketLoader(() => (require("../websocket/index") as typeof import("../websocket/index")).implementation);
     defineLazily(["navigator"], () => ({ navigator: { userAgent: "DGate", hardwareConcurrency: 1, language: "en", languages: ["en"] } }));
     defineLazily(["URLPattern"], () => (require("../node/packages") as typeof import("../node/packages")).loadPackage("urlPattern") as Record<string, unknown>);
+    defineLazily(["scheduler"], () => require("./scheduler") as typeof import("./scheduler"));
+    defineLazily(["IdentityTransformStream", "FixedLengthStream"], () => require("./workers_streams") as typeof import("./workers_streams"));
     defineLazily(["Buffer"], () => require("./buffer") as typeof import("./buffer"));
 }

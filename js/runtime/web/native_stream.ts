@@ -3,7 +3,7 @@
 import { nextTicket, putWaiting, requireOwner } from "../current";
 import { host, type Side } from "../host";
 import { keepForFetch } from "../request_end";
-import { BodyOrigin, origins } from "./body_origin";
+import { BodyOrigin, lengths, origins } from "./body_origin";
 import { byteStream, isDisturbed, isStream, type Stream } from "./streams";
 
 const behind = new WeakMap<Stream, NativeStream>();
@@ -21,10 +21,21 @@ export class NativeStream {
         readonly side?: Side,
     ) {}
 
-    // Returns the length of content if that is an unread body of the host; else -1.
-    static lengthOf(content: unknown): number {
+    // Returns the unread body of the host that content is, if any.
+    static of(content: unknown): NativeStream | undefined {
         const native = isStream(content) && !isDisturbed(content) ? behind.get(content) : content;
-        return native instanceof NativeStream ? native.length() : -1;
+        return native instanceof NativeStream ? native : undefined;
+    }
+
+    // Returns the length of an unread stream; -1: unknown.
+    static lengthOf(content: unknown): number {
+        const declared = isStream(content) && !isDisturbed(content) ? lengths.get(content) : undefined;
+        return declared ?? NativeStream.of(content)?.length() ?? -1;
+    }
+
+    // Like lengthOf(), but not for the bodies of the exchange, which a module may still replace.
+    static fixedLengthOf(content: unknown): number {
+        return NativeStream.of(content)?.side === undefined ? NativeStream.lengthOf(content) : -1;
     }
 
     // Returns undefined unless content carries a body of the host.

@@ -2,6 +2,7 @@
 
 import { addWaiting, currentRequest, removeWaiting, type Waiting } from "../current";
 import { settled } from "../budget";
+import { describeUncaught } from "../error_report";
 import { describeLine } from "../errors";
 import { host } from "../host";
 import { keepUntilSettled } from "../request_end";
@@ -28,6 +29,7 @@ class Pump implements Waiting {
     constructor(
         private readonly handle: number,
         private readonly source: Source,
+        private unwritten: number, // negative: the length is unknown
     ) {}
 
     // The client has room.
@@ -74,6 +76,10 @@ class Pump implements Waiting {
         this.#room = yields ? 0 : this.#room - piece.length;
         this.#at += piece.length;
         if (this.#at >= chunk.length) this.#chunk = undefined;
+        // A client that has all bytes may leave at once, which must not count as a disconnect.
+        if ((this.unwritten -= piece.length) !== 0 || this.#chunk !== undefined) return;
+        this.#end(undefined);
+        this.#read(); // lets the source close
     }
 
     #go(): void {
@@ -87,7 +93,7 @@ class Pump implements Waiting {
         settled(
             this.source.read(),
             (result) => this.#take(result as { done: boolean; value?: unknown }),
-            (error) => this.#end(describeLine(error)),
+            (error) => this.#end(describeUncaught(error)),
         );
     }
 
@@ -97,6 +103,7 @@ class Pump implements Waiting {
             this.#end(undefined);
             return;
         }
+        if (value instanceof ArrayBuffer) value = new Uint8Array(value);
         if (!(value instanceof Uint8Array)) {
             const error = new TypeError(`a chunk of the body is of type ${typeOf(value)}, expected Uint8Array`);
             this.#end(describeLine(error));
@@ -116,12 +123,12 @@ function typeOf(value: unknown): string {
     return typeof value === "object" ? (value.constructor?.name ?? "object") : typeof value;
 }
 
-// The response's body is what source gives.
-export function pump(handle: number, source: Source): void {
-    const p = new Pump(handle, source);
+// The response's body is what source gives. length is -1 if it is unknown.
+export function pump(handle: number, source: Source, length: number): void {
+    const p = new Pump(handle, source, length);
     p.ticket = addWaiting(handle, p);
     try {
-        host.streamOut(handle, p.ticket);
+        host.streamOut(handle, p.ticket, length);
         source.handOver?.();
     } catch (error) {
         removeWaiting(handle, p.ticket);

@@ -18,6 +18,7 @@ export type Use = "bytes" | "text" | "json";
 // Returns undefined at the end.
 export function chunkOf({ done, value }: { done: boolean; value?: unknown }): Uint8Array | undefined {
     if (done) return undefined;
+    if (value instanceof ArrayBuffer) return new Uint8Array(value);
     if (!(value instanceof Uint8Array)) throw new TypeError("a chunk of the body is not a Uint8Array");
     return value;
 }

@@ -5,6 +5,7 @@ import { addMissing, Headers, pairs, type HeadersInit } from "../fields";
 import { webSockets } from "../websocket_hook";
 import { workersMode } from "../workers_hook";
 import { Body, extract, mixInBody, shareBody, type Content } from "./body";
+import { encodedBodies } from "./encoded_body";
 import { exposed } from "./interface";
 import { NativeStream } from "./native_stream";
 import type { Stream } from "./streams";
@@ -19,8 +20,8 @@ export interface ResponseInit {
 
 // What host.fetch() settles with (src/script/host/host_fetch.c): a head, and behind it the body if all of it is ASCII; or a head,
 // and the body or the number of its stream. A head is "status redirected length url", the reason, and header names and
-// values, a line each; the latter are length characters long if a body follows.
-export type Answer = string | [head: string, body: ArrayBuffer | number];
+// values, a line each; the latter are length characters long if a body follows. For the other two, see encoded_body.ts.
+export type Answer = string | [head: string, body: ArrayBuffer | number, coding?: string, encoded?: ArrayBuffer | number];
 
 interface Origin {
     url: string;
@@ -251,5 +252,6 @@ export function ofAnswer(handle: number, owner: number, method: string, answer: 
     const native = typeof body === "number" ? new NativeStream(handle, body, own.headers as string) : undefined;
     const whole = typeof body === "string" ? body : new Uint8Array(body as ArrayBuffer);
     const content = native ?? (method === "HEAD" || hasNoBody(own.status) ? null : whole);
+    if (!isWhole && answer[2] !== undefined && content !== null) encodedBodies.set(content as object, { handle, coding: answer[2], body: answer[3] as ArrayBuffer | number });
     return { response: construct({ ...own, content }), native };
 }

@@ -3,7 +3,7 @@
 
 import type * as Library from "web-streams-polyfill";
 import { viewOf } from "../bytes";
-import { origins } from "./body_origin";
+import { lengths, origins } from "./body_origin";
 import { NativeStream } from "./native_stream";
 import { wholeStreamOf } from "./whole_stream";
 
@@ -16,7 +16,9 @@ function keepOriginInTee(prototype: Stream): void {
     const split = prototype.tee;
     prototype.tee = function tee(this: Stream): [Stream, Stream] {
         const origin = NativeStream.originOf(this);
+        const length = NativeStream.fixedLengthOf(this);
         const branches = split.call(this);
+        for (const branch of branches) lengths.set(branch, length);
         if (origin === undefined) return branches;
         origin.copies++;
         for (const branch of branches) origins.set(branch, origin);
@@ -48,7 +50,7 @@ export function isStream(value: unknown): value is Stream {
 type Piece = ArrayBuffer | Uint8Array | undefined;
 
 // A stream of what next gives, undefined at its end. The buffers of the pieces become the reader's.
-export function byteStream(next: () => Piece | Promise<Piece>, cancel?: () => void): Stream {
+export function byteStream(next: () => Piece | Promise<Piece>, cancel?: (reason: unknown) => void | Promise<void>): Stream {
     const pull = (controller: Library.ReadableByteStreamController): void | Promise<void> => {
         const give = (piece: Piece): void | Promise<void> => {
             if (piece?.byteLength === 0) return pull(controller);

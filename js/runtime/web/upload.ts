@@ -48,6 +48,7 @@ export class Upload {
         const take = (result: unknown): void => {
             const { done, value } = result as { done: boolean; value?: unknown };
             if (done || value instanceof Uint8Array) this.#write(done ? undefined : (value as Uint8Array));
+            else if (value instanceof ArrayBuffer) this.#write(new Uint8Array(value));
             else this.#abort(new TypeError("a chunk of the body is not a Uint8Array"));
         };
         settled(this.source.read(), take, (error) => this.#abort(error));

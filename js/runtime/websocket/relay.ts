@@ -2,7 +2,8 @@
 
 import { isThenable, settled } from "../budget";
 import { logLine } from "../console";
-import { describeAll, moduleOf, typeOf } from "../errors";
+import { describeAll } from "../error_report";
+import { moduleOf, typeOf } from "../errors";
 import { Level } from "../host";
 import { isAbortError } from "../request_end";
 import { toolHook } from "../tool_hook";

@@ -40,4 +40,6 @@ void overload_checks_namespace(struct findings *f, struct node_segment *node, st
     report(f, node, FINDINGS_DESCRIPTORS_EXHAUSTED, subject, &record);
     record.kind = NODE_OVERLOAD_FETCH_POOL;
     report(f, node, FINDINGS_FETCH_POOL_FULL, subject, &record);
+    record.kind = NODE_OVERLOAD_SOCKETS;
+    report(f, node, FINDINGS_MODULE_SOCKETS_LEAKED, subject, &record);
 }

@@ -326,6 +326,7 @@ static void on_head(struct exchange *x, const struct http_head *head)
         .empty = adjusted.no_body,
         .fields = adjusted.headers,
         .content_length = adjusted.status == 204 ? HTTP_LENGTH_UNKNOWN : adjusted.content_length,
+        .encoded = f->coding != NULL ? head : NULL,
     };
     if (emit_head(f, &response))
         pump(f);
@@ -340,6 +341,8 @@ static void on_data(struct exchange *x, struct str data)
     }
     assert(data.len <= f->granted);
     f->granted -= data.len;
+    if (f->request.on_encoded != NULL)
+        f->request.on_encoded(f->user, data);
     if (!buf_add(&f->raw, data))
         abort();
     pump(f);
@@ -406,7 +409,7 @@ static void on_writable(struct exchange *x)
 {
     struct fetch *f = x->user;
     if (!f->has_response)
-        await_head(f, f->pool->options.idle_timeout_ms);
+        await_head(f, f->request.idle_timeout_ms);
     emit_writable(f);
 }
 
@@ -481,7 +484,7 @@ bool fetch_write(struct fetch *f, struct str data)
         buf_finish(&f->body);
     }
     if (!f->has_response)
-        await_head(f, f->pool->options.connect_timeout_ms + f->pool->options.idle_timeout_ms);
+        await_head(f, f->pool->options.connect_timeout_ms + f->request.idle_timeout_ms);
     exchange_send_data(f->x, data);
     return exchange_send_space(f->x) >= BUFFER / 2;
 }
@@ -500,6 +503,17 @@ void fetch_read(struct fetch *f, size_t n)
         loop_schedule(f->pool->loop, &f->task);
     else if (f->x != NULL)
         exchange_grant(f->x, n);
+}
+
+size_t fetch_stop_decoding(struct fetch *f)
+{
+    content_coding_destroy(f->coding);
+    f->coding = NULL;
+    buf_finish(&f->raw);
+    f->full = false;
+    f->credit = f->granted;
+    loop_schedule(f->pool->loop, &f->task); /* the body may have ended */
+    return f->credit;
 }
 
 /* Starting a fetch */
@@ -559,6 +573,7 @@ static void begin_exchange(struct fetch *f)
         .protocol = HTTP_CLIENT_EITHER,
         .head = &head,
         .connect_timeout_ms = o->connect_timeout_ms,
+        .idle_timeout_ms = q->idle_timeout_ms,
         .events = &events,
         .user = f,
     };
@@ -568,7 +583,7 @@ static void begin_exchange(struct fetch *f)
         exchange_send_data(f->x, buf_str(&f->body));
     if (q->has_body && f->body_ended)
         exchange_send_end(f->x, NULL);
-    await_head(f, o->connect_timeout_ms + o->idle_timeout_ms);
+    await_head(f, o->connect_timeout_ms + q->idle_timeout_ms);
 }
 
 static bool add_default(struct fetch *f, struct str name, struct str value)
@@ -600,6 +615,8 @@ enum err_code fetch_start(struct fetch *f, const struct fetch_request *request, 
                            STR_ARG(request->method));
     }
     f->request = *request;
+    if (request->idle_timeout_ms < f->pool->options.idle_timeout_ms)
+        f->request.idle_timeout_ms = f->pool->options.idle_timeout_ms;
     enum err_code rc = fetch_url_parse(&f->arena, request->url, &f->url, e);
     if (rc == ERR_OK && request->raw_target.len > 0)
         rc = fetch_url_set_target(&f->arena, &f->url, request->raw_target, e);

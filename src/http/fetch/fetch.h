@@ -49,6 +49,7 @@ struct fetch_request {
     bool streams_body;          /* with has_body: it comes from fetch_write() instead */
     int64_t stream_length;      /* of such a body; HTTP_LENGTH_UNKNOWN: it is sent in chunks */
     enum fetch_redirect redirect;
+    uint64_t idle_timeout_ms; /* replaces that of the pool if it is longer */
     struct http_client
         *client;       /* replaces the pool's connections and timeouts; borrowed; may be NULL */
     struct str ca_pem; /* replaces the system's CA bundle; may be empty */
@@ -57,6 +58,8 @@ struct fetch_request {
     /* Makes it a WebSocket handshake. After a valid 101 this event replaces all others: the fetch
      * is freed when it returns, and the callee owns x. May be NULL. */
     void (*on_websocket)(void *user, const struct fetch_response *r, struct exchange *x);
+    /* Gets the bytes of a decoded body as they were received. Must not call the fetch. May be NULL. */
+    void (*on_encoded)(void *user, struct str data);
 };
 
 /* The final response head; valid during the event. */
@@ -65,9 +68,10 @@ struct fetch_response {
     struct str reason;
     struct str url; /* after redirects */
     bool redirected;
-    bool empty;                 /* no body follows */
-    struct http_headers fields; /* without Content-Encoding if the body is decoded */
-    int64_t content_length;     /* HTTP_LENGTH_UNKNOWN if absent, or if the body is decoded */
+    bool empty;                      /* no body follows */
+    struct http_headers fields;      /* without Content-Encoding if the body is decoded */
+    int64_t content_length;          /* HTTP_LENGTH_UNKNOWN if absent, or if the body is decoded */
+    const struct http_head *encoded; /* the head as received if the body is decoded; else NULL */
 };
 
 enum fetch_failure {
@@ -113,6 +117,10 @@ void fetch_write_end(struct fetch *f);
 
 /* Allows n more body bytes to be delivered. The initial credit is 0. */
 void fetch_read(struct fetch *f, size_t n);
+
+/* Delivers the rest of a decoded body as it is received, from after the bytes of on_encoded. Replaces
+ * the credit, and returns the new one. */
+size_t fetch_stop_decoding(struct fetch *f);
 
 /* Cancels and frees the fetch. No event follows. */
 void fetch_cancel(struct fetch *f);

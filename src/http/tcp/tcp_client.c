@@ -364,13 +364,24 @@ struct tcp_client *tcp_client_connect(struct tcp_client_pool *p,
     return c;
 }
 
-void tcp_client_close(struct tcp_client *c)
+static void flush_last(struct tcp_client *c)
 {
     if (c->state == OPEN && !c->resets) {
         http_wire_flush(&c->wire);
         if (http_wire_pending(&c->wire) == 0 && !c->is_shut)
             http_wire_close_notify(&c->wire);
     }
+}
+
+void tcp_client_abort(struct tcp_client *c, const char *code, const char *why)
+{
+    flush_last(c);
+    fail(c, code, why);
+}
+
+void tcp_client_close(struct tcp_client *c)
+{
+    flush_last(c);
     disconnect(c);
     loop_unschedule(&c->task);
     timeout_finish(&c->timer);

@@ -53,6 +53,10 @@ struct tcp_client *tcp_client_connect(struct tcp_client_pool *p,
 /* Writes what the socket accepts of the pending bytes, and frees the client. */
 void tcp_client_close(struct tcp_client *c);
 
+/* Disconnects like tcp_client_close(), but keeps the client, which reports TCP_CLIENT_FAILED with
+ * that code and reason. */
+void tcp_client_abort(struct tcp_client *c, const char *code, const char *why);
+
 /* Makes tcp_client_close() discard the pending bytes, and send a TCP reset. */
 void tcp_client_set_reset(struct tcp_client *c);
 

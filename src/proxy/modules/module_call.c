@@ -21,6 +21,14 @@ struct str module_call_proto(uint8_t version)
     return version == HTTP_2 ? STR("HTTP/2.0") : STR("HTTP/3.0");
 }
 
+struct str module_call_keep_text(struct proxy_request *r, struct str text)
+{
+    struct str copy = {0};
+    if (text.len > ERROR_TEXT_MAX)
+        text.len = ERROR_TEXT_MAX;
+    return text.len > 0 && arena_copy(&r->down->arena, text, &copy) ? copy : (struct str){0};
+}
+
 /* Makes the body that a module has read a buffered one, so that the request can start over. */
 static void adopt_request_body(struct proxy_request *r, struct buf *body)
 {
@@ -35,7 +43,6 @@ static void on_call_done(void *user, const struct script_outcome *outcome)
 {
     struct proxy_request *r = user;
     struct proxy_modules *m = r->modules;
-    struct str text = outcome->text;
     assert(m->pending);
     m->pending = false;
     r->times.module_ns += proxy_request_now(r) - r->times.call_ns;
@@ -47,10 +54,8 @@ static void on_call_done(void *user, const struct script_outcome *outcome)
     if (outcome->request_body != NULL)
         adopt_request_body(r, outcome->request_body);
     module_memory_settle(r);
-    if (text.len > ERROR_TEXT_MAX)
-        text.len = ERROR_TEXT_MAX;
-    if (text.len == 0 || !arena_copy(&r->down->arena, text, &m->outcome.text))
-        m->outcome.text = (struct str){0};
+    m->outcome.text = module_call_keep_text(r, outcome->text);
+    m->outcome.log_text = module_call_keep_text(r, outcome->log_text);
     if (!r->running)
         loop_schedule(r->proxy->loop, &r->wake);
 }
@@ -120,6 +125,7 @@ enum proxy_action module_call_failed(struct proxy_request *r, enum proxy_code co
         .code = code,
         .message = text,
         .detail = o->text,
+        .log_text = o->log_text,
         .limit = o->limit < SCRIPT_LIMIT_COUNT ? script_limit_name(o->limit) : NULL,
         .module = o->module,
         .function = o->function,

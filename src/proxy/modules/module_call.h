@@ -68,4 +68,7 @@ enum proxy_action module_call_reject_result(struct proxy_request *r, enum proxy_
 /* Rejects the request because its namespace is overloaded. This is not an error of a module. */
 enum proxy_action module_call_shed(struct proxy_request *r, uint32_t retry_after_s);
 
+/* Copies the start of an outcome's text into the request's arena. Empty if that is full. */
+struct str module_call_keep_text(struct proxy_request *r, struct str text);
+
 #endif

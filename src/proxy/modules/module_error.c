@@ -62,6 +62,8 @@ void module_error_record(struct proxy_request *r, const struct proxy_failure *f)
         .text = f->detail.len > 0 ? f->detail : str_of(f->message),
         .status = is_final(r, f) ? proxy_error_status(f) : 0,
     };
+    if (f->log_text.len > 0)
+        line.text = f->log_text;
     const struct source_location at = take_location(route, &line.text, &line.module);
     line.file = at.file;
     line.line = at.line;

@@ -17,7 +17,7 @@
 #include "proxy/proxy_state.h"
 #include "script/programs/script_reload.h"
 
-enum { ERROR_TEXT_MAX = 4096, SPARE_HEADERS = 8 };
+enum { SPARE_HEADERS = 8 };
 
 static enum proxy_action fail(struct module_handler *h, struct str detail, enum script_limit limit,
                               enum err_code cause)
@@ -27,15 +27,13 @@ static enum proxy_action fail(struct module_handler *h, struct str detail, enum 
     struct proxy_failure f = {
         .code = is_auth ? PROXY_CODE_AUTH_MODULE_FAILED : PROXY_CODE_UPSTREAM_MODIFIER_FAILED,
         .message = is_auth ? "authentication module failed" : "upstreamModifier failed",
+        .detail = module_call_keep_text(r, detail),
+        .log_text = h->outcome.log_text,
         .limit = limit < SCRIPT_LIMIT_COUNT ? script_limit_name(limit) : NULL,
         .module = h->config->module,
         .function = script_function_name(h->run != NULL ? h->config->function : SCRIPT_TOP_LEVEL),
         .skip_error_handler = true,
     };
-    if (detail.len > ERROR_TEXT_MAX)
-        detail.len = ERROR_TEXT_MAX;
-    if (!arena_copy(&r->down->arena, detail, &f.detail))
-        f.detail.len = 0;
     proxy_state_adjust_failure(r, cause, &f);
     return module_error_fail(r, &f);
 }
@@ -157,6 +155,7 @@ static void on_call_done(void *user, const struct script_outcome *outcome)
     r->times.module_ns += proxy_request_now(r) - r->times.call_ns;
     proxy_trace_call_end(r, outcome->status != SCRIPT_OK);
     h->outcome = *outcome;
+    h->outcome.log_text = module_call_keep_text(r, outcome->log_text);
     if (outcome->text.len > 0 && !arena_copy(&h->arena, outcome->text, &h->outcome.text)) {
         h->outcome.status = SCRIPT_THREW;
         h->outcome.text = STR("the result exceeds limits.module_request_memory");

@@ -107,7 +107,7 @@ static bool apply_changes(struct proxy_request *r)
     if (x->streams_body) {
         response->is_module_stream = !response->head.no_body;
         response->from_memory = response->head.no_body;
-        response->head.content_length = -1;
+        response->head.content_length = response->head.no_body ? -1 : x->stream_length;
     }
     return true;
 }

@@ -396,6 +396,7 @@ bool proxy_modules_build_response(struct proxy_request *r)
     uint16_t status = x->response_status != 0 ? x->response_status : 200;
     struct http_headers headers = x->response_headers;
     const bool no_body = module_bodies_is_bodiless(r, status);
+    const bool has_stream = x->streams_body && !http_head_is_bodiless(STR("GET"), status);
     bool valid = status >= 200 && status <= 999 && proxy_headers_sanitize(&headers);
     response->is_module_stream = valid && x->streams_body && !no_body;
     move_response_body(r->modules, response);
@@ -408,9 +409,8 @@ bool proxy_modules_build_response(struct proxy_request *r)
         .status = status,
         .reason = http_head_reason(status),
         .headers = headers,
-        .content_length = response->is_module_stream
-                              ? HTTP_LENGTH_UNKNOWN
-                              : module_bodies_length(response->body, no_body),
+        .content_length =
+            has_stream ? x->stream_length : module_bodies_length(response->body, no_body),
         .no_body = no_body,
     };
     return true;

@@ -6,6 +6,7 @@
 #include "script/host/host_groups.h"
 #include "script/host/host_outbox.h"
 #include "script/host/host_pubsub.h"
+#include "script/host/host_socket.h"
 #include "script/host/host_websocket.h"
 #include "script/jsc/jsvalue.h"
 #include "script/jsc/native_function.h"
@@ -26,7 +27,7 @@ static const struct host_function *const GROUPS[] = {
     host_background_functions,    host_socket_functions,        host_lookup_functions,
     host_websocket_functions,     host_pubsub_functions,        host_pubsub_events_functions,
     host_pubsub_socket_functions, host_wasm_functions,          host_zlib_functions,
-    host_records_functions,       host_certificate_functions,
+    host_records_functions,       host_certificate_functions,   host_charset_functions,
 };
 
 /* The first groups serve most requests. A realm creates the other functions when it needs them. */
@@ -83,6 +84,8 @@ const struct script_bindings *host_bindings_table(void)
         .body_detach = host_body_stream_detach,
         .body_end_waits = host_collector_end_waits,
         .websocket_stop = host_websocket_stop,
+        .socket_stop = host_socket_stop,
+        .socket_end = host_socket_end,
     };
     return &table;
 }

@@ -17,11 +17,17 @@
 
 enum { TEXT_MAX = 160 };
 
+static uint64_t idle_ms_of(const struct script_run *r)
+{
+    const uint64_t own = r->module->own_wall_ms;
+    return own > r->vm->limits.idle_ms ? own : r->vm->limits.idle_ms;
+}
+
 static void update_idle_timeout(struct script_run *r)
 {
     struct script_body_stream *f = &r->body_stream;
     if (f->left > 0 && !f->finished && r->vm->limits.idle_ms > 0)
-        timeout_set(&f->idle, r->vm->limits.idle_ms);
+        timeout_set(&f->idle, idle_ms_of(r));
     else
         timeout_clear(&f->idle);
 }
@@ -33,6 +39,8 @@ static void finish(struct script_run *r, const char *error)
         return;
     f->finished = true;
     timeout_clear(&f->idle);
+    if (error == NULL && !host_stream_count(&f->unwritten, 0, true))
+        error = HOST_STREAM_WRONG_LENGTH;
     r->x->stream_ops->finish(r->x->stream_user, error);
 }
 
@@ -45,9 +53,9 @@ void host_body_stream_on_idle(struct timeout *t)
         return;
     }
     char text[TEXT_MAX];
-    (void)snprintf(
-        text, sizeof(text), "the body stream of %.*s was idle for %llu ms (limits.module_idle_ms)",
-        STR_ARG(script_function_name(r->function)), (unsigned long long)r->vm->limits.idle_ms);
+    (void)snprintf(text, sizeof(text),
+                   "the body stream of %.*s was idle for %llu ms (limits.module_idle_ms)",
+                   STR_ARG(script_function_name(r->function)), (unsigned long long)idle_ms_of(r));
     finish(r, text);
 }
 
@@ -80,7 +88,10 @@ void host_body_stream_write(struct script_run *r, struct str data)
 {
     struct script_body_stream *f = &r->body_stream;
     f->left -= data.len < f->left ? data.len : f->left;
-    r->x->stream_ops->write(r->x->stream_user, data);
+    if (host_stream_count(&f->unwritten, data.len, false))
+        r->x->stream_ops->write(r->x->stream_user, data);
+    else
+        finish(r, HOST_STREAM_WRONG_LENGTH);
 }
 
 void host_body_stream_disconnect(struct script_run *r)
@@ -159,8 +170,8 @@ static void cancel_upstream(void *user)
 }
 
 static const struct host_stream_source sources[SCRIPT_SIDE_COUNT] = {
-    [SCRIPT_REQUEST_BODY] = {set_request_window, cancel_request},
-    [SCRIPT_UPSTREAM_BODY] = {set_upstream_window, cancel_upstream},
+    [SCRIPT_REQUEST_BODY] = {set_request_window, cancel_request, NULL},
+    [SCRIPT_UPSTREAM_BODY] = {set_upstream_window, cancel_upstream, NULL},
 };
 
 /* Keeps a small request body, so that the request can start over. A collector keeps a larger one. */
@@ -224,8 +235,8 @@ static JSValueRef body_stream(JSContextRef ctx, JSObjectRef function, JSObjectRe
     return r != NULL ? open_body(ctx, r, is_request, exception) : JSValueMakeUndefined(ctx);
 }
 
-/* streamOut(handle, ticket): JavaScript streams the response body. The ticket is settled repeatedly
- * with the current window, and rejected when the body is cancelled. */
+/* streamOut(handle, ticket, length or -1): JavaScript streams the response body. The ticket is
+ * settled repeatedly with the current window, and rejected when the body is cancelled. */
 static JSValueRef stream_out(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                              const JSValueRef argv[], JSValueRef *exception)
 {
@@ -241,6 +252,9 @@ static JSValueRef stream_out(JSContextRef ctx, JSObjectRef function, JSObjectRef
     r->body_stream.left = 0;
     r->body_stream.producer = NULL;
     r->x->streams_body = true;
+    const double length = host_number(ctx, argc, argv, 2);
+    r->x->stream_length = length >= 0 && length < (double)INT64_MAX ? (int64_t)length : -1;
+    r->body_stream.unwritten = r->x->stream_length;
     return JSValueMakeUndefined(ctx);
 }
 

@@ -76,7 +76,7 @@ static JSValueRef calling(JSContextRef ctx, JSObjectRef function, JSObjectRef th
     return JSValueMakeBoolean(ctx, calling_run(ctx, argc, argv) != NULL);
 }
 
-/* done(handle, call, outcome, text) */
+/* done(handle, call, outcome, text, logText) */
 static JSValueRef done(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                        const JSValueRef argv[], JSValueRef *exception)
 {
@@ -91,6 +91,10 @@ static JSValueRef done(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
     char *copy = JSValueIsString(ctx, text) ? jsvalue_copy(ctx, text, &len) : NULL;
     const bool threw = (int)host_number(ctx, argc, argv, 2) == SCRIPT_RUN_THREW;
     r->vm->entry->failed = r->vm->entry->failed || threw;
+    if (threw && argc > 4 && JSValueIsString(ctx, argv[4])) {
+        free(r->log_text);
+        r->log_text = jsvalue_copy(ctx, argv[4], &(size_t){0});
+    }
     script_run_end(r, threw ? SCRIPT_THREW : SCRIPT_OK, copy, len);
     return JSValueMakeUndefined(ctx);
 }

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "base/time_units.h"
 #include "base/utf8.h"
+#include "codec/http/accept_encoding.h"
 #include "http/exchange.h"
 #include "http/fetch/fetch.h"
 #include "http/fetch/fetch_depth.h"
@@ -31,6 +32,8 @@ enum {
     REQUEST_BYTES_MAX = 256 * 1024,
     HEAD_MAX = 4 * 1024 * 1024, /* exceeds the largest serialized head (limits.fetch_header_max) */
     LENGTH_TEXT = 24,
+    CODING_SIZE = 16,
+    ENCODED_MAX = 2 * HOST_STREAM_WINDOW,
 };
 
 struct host_fetch {
@@ -43,6 +46,7 @@ struct host_fetch {
     void *traced;            /* for script_fetch_observer.end; NULL: nothing to report */
     double write_ticket;     /* of a fetchWrite() that waits; 0: none */
     uint64_t first_write_ns; /* thread CPU clock; 0: no chunk yet */
+    int64_t unwritten;       /* of a streamed request body with a length; -1: it has none */
     bool has_yielded;        /* see must_yield() */
     bool is_writing;         /* the request body is streamed, and has not ended */
     bool is_continuation;    /* it goes to the rest of the route */
@@ -52,6 +56,10 @@ struct host_fetch {
     struct buf head;
     struct buf body;
     struct host_stream *stream; /* receives the body; NULL: the response is not yet delivered */
+    /* The body as it was received, in case the module returns it unread (decision 0202). */
+    struct buf encoded; /* moves into the stream; a maximum of 0: it is not kept */
+    char coding[CODING_SIZE];
+    int64_t encoded_length;
 };
 
 /* The time that the rest of the route has taken does not count for the program. */
@@ -70,6 +78,7 @@ static void destroy(struct host_fetch *h)
     body_budget_release(&h->claim);
     buf_finish(&h->head);
     buf_finish(&h->body);
+    buf_finish(&h->encoded);
     free(h);
 }
 
@@ -107,21 +116,56 @@ static bool put_head(struct buf *b, const struct fetch_response *r)
     return ok;
 }
 
-/* Returns head and body as one string if both are ASCII, else [head, body or stream ID]. */
+static struct buf *encoded_of(struct host_fetch *h)
+{
+    return h->stream != NULL ? host_stream_encoded(h->stream) : &h->encoded;
+}
+
+/* Starts to keep the encoded body if the request's client could decode it. */
+static void keep_encoded(struct host_fetch *h, const struct http_head *head)
+{
+    const struct script_exchange *x = h->run->x;
+    const struct str coding = http_head_find_name(&head->headers, STR("content-encoding"))->value;
+    if (x == NULL || x->client_headers == NULL || coding.len >= sizeof(h->coding) ||
+        !accept_encoding_allows(x->client_headers, &head->headers))
+        return;
+    memcpy(h->coding, coding.p, coding.len);
+    h->encoded_length = head->content_length;
+    buf_init(&h->encoded, ENCODED_MAX);
+}
+
+static void on_encoded(void *user, struct str data)
+{
+    struct buf *encoded = encoded_of(user);
+    if (buf_add(encoded, data))
+        return;
+    buf_finish(encoded);
+    encoded->max = 0;
+}
+
+/* Returns head and body as one string if both are ASCII, else [head, body or stream ID]. If the
+ * encoded body is kept, its coding follows, and its bytes or the length of its stream. */
 static JSValueRef response_value(JSContextRef ctx, struct host_fetch *h)
 {
     const struct str body = buf_str(&h->body);
-    if (h->stream == NULL && utf8_is_ascii(buf_str(&h->head)) && utf8_is_ascii(body)) {
+    const bool has_encoded = encoded_of(h)->max > 0;
+    if (h->stream == NULL && !has_encoded && utf8_is_ascii(buf_str(&h->head)) &&
+        utf8_is_ascii(body)) {
         if (!buf_add(&h->head, body))
             abort();
         return jsvalue_text(ctx, buf_str(&h->head));
     }
-    const JSValueRef parts[] = {
+    JSValueRef parts[4] = {
         jsvalue_latin1(ctx, buf_str(&h->head)),
         h->stream != NULL ? JSValueMakeNumber(ctx, host_stream_id(h->stream))
                           : jsvalue_array_buffer(ctx, body, NULL),
     };
-    return JSObjectMakeArray(ctx, ARRAY_LEN(parts), parts, NULL);
+    if (has_encoded) {
+        parts[2] = jsvalue_text(ctx, str_of(h->coding));
+        parts[3] = h->stream != NULL ? JSValueMakeNumber(ctx, (double)h->encoded_length)
+                                     : jsvalue_array_buffer(ctx, buf_str(&h->encoded), NULL);
+    }
+    return JSObjectMakeArray(ctx, has_encoded ? ARRAY_LEN(parts) : 2, parts, NULL);
 }
 
 /* Destroys h and settles its ticket. */
@@ -150,11 +194,19 @@ static void on_cancelled(void *user)
     destroy(h);
 }
 
+static void on_stop_decoding(void *user)
+{
+    struct host_fetch *h = user;
+    h->requested = fetch_stop_decoding(h->fetch);
+}
+
 /* Delivers the response with a stream for the buffered and remaining body. May destroy h. */
 static void stream(struct host_fetch *h)
 {
-    static const struct host_stream_source source = {on_window, on_cancelled};
+    static const struct host_stream_source source = {on_window, on_cancelled, on_stop_decoding};
     h->stream = host_stream_open(h->run, &source, h);
+    *host_stream_encoded(h->stream) = h->encoded;
+    h->encoded = (struct buf){0};
     host_stream_push(h->stream, buf_str(&h->body));
     buf_finish(&h->body);
     loop_unschedule(&h->task);
@@ -173,6 +225,8 @@ static void on_head(void *user, const struct fetch_response *r)
     trace_end(h, r->status, NULL);
     if (!put_head(&h->head, r))
         abort();
+    if (r->encoded != NULL)
+        keep_encoded(h, r->encoded);
     h->requested = HOST_STREAM_WINDOW;
     fetch_read(h->fetch, h->requested);
     loop_schedule(h->run->vm->loop, &h->task);
@@ -355,10 +409,12 @@ static enum err_code begin(struct host_fetch *h, JSContextRef ctx, const JSValue
         .redirect = (enum fetch_redirect)jsvalue_number(ctx, argv[3]),
         .has_body = !JSValueIsUndefined(ctx, argv[4]),
         .on_websocket = h->websocket_id > 0 ? on_websocket : NULL,
+        .on_encoded = on_encoded,
+        .idle_timeout_ms = h->run->module->own_wall_ms,
     };
     h->is_writing = q.streams_body = q.has_body && JSValueIsNumber(ctx, argv[4]);
     if (q.streams_body)
-        q.stream_length = (int64_t)jsvalue_number(ctx, argv[4]);
+        h->unwritten = q.stream_length = (int64_t)jsvalue_number(ctx, argv[4]);
     if (!arena_copy(a, h->run->program->site.ns, &q.tenant) || !parse_head(ctx, argv[2], a, &q) ||
         !add_trace_headers(h->run, a, &q) || !add_depth(h->run->x, a, &q)) {
         return err_set(e, ERR_TOO_LARGE,
@@ -499,7 +555,10 @@ static JSValueRef write_body(JSContextRef ctx, JSObjectRef function, JSObjectRef
     struct str chunk = {0};
     if (h == NULL)
         return JSValueMakeUndefined(ctx);
-    if (!jsvalue_bytes(ctx, host_argument(ctx, argc, argv, 2), &chunk)) {
+    const bool is_end = !jsvalue_bytes(ctx, host_argument(ctx, argc, argv, 2), &chunk);
+    if (!host_stream_count(&h->unwritten, chunk.len, is_end))
+        return jsvalue_throw(ctx, exception, HOST_STREAM_WRONG_LENGTH);
+    if (is_end) {
         h->is_writing = false;
         fetch_write_end(h->fetch);
     } else if (chunk.len > FETCH_WRITE_MAX) {

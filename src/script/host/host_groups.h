@@ -36,6 +36,7 @@ extern const struct host_function host_compress_functions[];
 extern const struct host_function host_zlib_functions[];
 extern const struct host_function host_packages_functions[];
 extern const struct host_function host_text_functions[];
+extern const struct host_function host_charset_functions[];
 extern const struct host_function host_encoding_functions[];
 extern const struct host_function host_crypto_functions[];
 extern const struct host_function host_subtle_functions[];

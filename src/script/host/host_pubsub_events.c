@@ -234,7 +234,7 @@ static JSValueRef events_send(JSContextRef ctx, JSObjectRef function, JSObjectRe
 static JSValueRef events_read(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                               const JSValueRef argv[], JSValueRef *exception)
 {
-    static const struct host_stream_source source = {on_window, on_cancel};
+    static const struct host_stream_source source = {on_window, on_cancel, NULL};
     (void)function;
     (void)this;
     struct events *s = find_unused(ctx, argc, argv, exception);

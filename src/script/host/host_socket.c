@@ -2,10 +2,13 @@
  * background, whose handle is the first argument. Its ticket is settled again and again, and the
  * runtime library polls one event each time. So the fair queue holds no data, and each event has
  * its own CPU limit. */
+#include "script/host/host_socket.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 
+#include "base/hash.h"
 #include "base/mem.h"
 #include "codec/destination.h"
 #include "codec/json/json.h"
@@ -22,6 +25,7 @@ enum {
     FACTS_MAX = 1024 * 1024,
     /* Those beyond limits.module_sockets only wait to report that, but they take memory too. */
     SOCKETS_MAX = 128 * 1024,
+    LEAKED_MIN = 10, /* leftover sockets to one destination, from which they are reported */
 };
 
 struct host_socket {
@@ -30,8 +34,12 @@ struct host_socket {
     struct tcp_client *client;
     double ticket;
     uint32_t id;
-    double traced_run; /* the handle of the request that opened it */
-    void *traced;      /* for script_fetch_observer.end; NULL: nothing to report */
+    uint64_t destination; /* a hash of the host and port */
+    double opener;        /* the handle of the request that opened it; 0: none */
+    double last_user;     /* the same for the last request that opened it or wrote to it */
+    bool is_reused;       /* a request other than its opener has written to it */
+    bool ends_with_opener;
+    void *traced; /* for script_fetch_observer.end; NULL: nothing to report */
 };
 
 /* The sockets of the process by ID, so that a read or write needs no search. */
@@ -61,13 +69,12 @@ static void trace_begin(struct host_socket *s, const struct tcp_client_target *t
     const bool is_v6 = str_contains(target->host, STR(":"));
     (void)snprintf(url, sizeof(url), "tcp://%s%.*s%s:%u", is_v6 ? "[" : "", STR_ARG(target->host),
                    is_v6 ? "]" : "", (unsigned)target->port);
-    s->traced_run = r->handle;
     s->traced = r->x->fetch_observer->begin(r->x->stream_user, STR("CONNECT"), str_of(url));
 }
 
 static void trace_end(struct host_socket *s, struct str error)
 {
-    const struct script_run *r = script_vm_find(s->run->vm, s->traced_run);
+    const struct script_run *r = script_vm_find(s->run->vm, s->opener);
     if (s->traced != NULL && r != NULL && r->x != NULL && r->x->fetch_observer != NULL)
         r->x->fetch_observer->end(r->x->stream_user, s->traced, 0, error);
     s->traced = NULL;
@@ -110,6 +117,86 @@ static struct host_socket *find(JSContextRef ctx, size_t argc, const JSValueRef 
     return s != NULL && s->run == r ? s : NULL;
 }
 
+static bool is_run(double handle, const struct script_run *r)
+{
+    return script_vm_find(r->vm, handle) == r;
+}
+
+void host_socket_stop(const struct script_run *r)
+{
+    for (size_t i = 0; i < table.n; i++) {
+        const struct host_socket *s = table.v[i];
+        if (s == NULL || s->run->vm != r->vm || !is_run(s->last_user, r))
+            continue;
+        tcp_client_set_reset(s->client);
+        tcp_client_abort(s->client, "ECONNRESET", "a limit stopped the request that last used it");
+    }
+}
+
+void host_socket_end(const struct script_run *r)
+{
+    for (size_t i = 0; i < table.n; i++) {
+        const struct host_socket *s = table.v[i];
+        if (s != NULL && s->ends_with_opener && s->run->vm == r->vm && is_run(s->opener, r))
+            tcp_client_abort(s->client, "ECANCELED", "the request that opened it has ended");
+    }
+}
+
+/* Returns the request whose code runs, or NULL. */
+static struct script_run *running_request(void)
+{
+    struct script_run *r = vm_entry_vm()->entry->run;
+    return r != NULL && !r->is_background ? r : NULL;
+}
+
+static void note_opener(struct host_socket *s)
+{
+    struct script_run *r = running_request();
+    if (r == NULL)
+        return;
+    s->opener = s->last_user = r->handle;
+    s->is_reused = r->function == SCRIPT_TOP_LEVEL; /* it is meant for other requests */
+    s->ends_with_opener = s->run->module->is_worker && !s->is_reused;
+    r->owns_sockets = r->owns_sockets || s->ends_with_opener;
+}
+
+static void note_writer(struct host_socket *s)
+{
+    const struct script_run *r = running_request();
+    if (r == NULL)
+        return;
+    s->last_user = r->handle;
+    s->is_reused = s->is_reused || !is_run(s->opener, r);
+}
+
+/* Returns true if only one request has used the socket, and that has ended. */
+static bool is_leftover(const struct host_socket *s)
+{
+    return s->opener > 0 && !s->is_reused && script_vm_find(s->run->vm, s->opener) == NULL;
+}
+
+/* A pool would use a leftover socket before it opens another. */
+static void report_leak(const struct host_socket *opened, const struct tcp_client_target *target)
+{
+    const struct script_run *r = opened->run;
+    const struct script_host *host = &r->vm->host;
+    char reason[MODEL_NAME_MAX + DESTINATION_HOST_MAX + 128];
+    size_t count = 0;
+    if (host->sockets_leaked == NULL || opened->ends_with_opener)
+        return;
+    for (size_t i = 0; i < table.n; i++) {
+        const struct host_socket *s = table.v[i];
+        count +=
+            s != NULL && s->run == r && s->destination == opened->destination && is_leftover(s);
+    }
+    if (count < LEAKED_MIN)
+        return;
+    (void)snprintf(reason, sizeof(reason),
+                   "finished requests of module %s left %zu sockets to %.*s:%u open in one worker",
+                   r->module->name, count, STR_ARG(target->host), (unsigned)target->port);
+    host->sockets_leaked(host->user, target->tenant, reason);
+}
+
 /* socketConnect(handle, ticket, host, port, family): its ID. The family is 4, 6, or 0 for any. */
 static JSValueRef connect_socket(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
                                  size_t argc, const JSValueRef argv[], JSValueRef *exception)
@@ -139,7 +226,10 @@ static JSValueRef connect_socket(JSContextRef ctx, JSObjectRef function, JSObjec
     s->ticket = host_number(ctx, argc, argv, 1);
     s->client = tcp_client_connect(r->vm->host.sockets, &target, on_event, s);
     ilist_push(&r->pending, &s->pending.node); /* after the timers, which are searched */
+    s->destination = hash_bytes(target.port, target.host);
     add(s);
+    note_opener(s);
+    report_leak(s, &target);
     trace_begin(s, &target);
     r->program->realm->has_sockets = true;
     return JSValueMakeNumber(ctx, s->id);
@@ -171,7 +261,9 @@ static JSValueRef write_socket(JSContextRef ctx, JSObjectRef function, JSObjectR
     (void)exception;
     struct jsbytes data __attribute__((uninitialized));
     const bool is_data = jsbytes_open(&data, ctx, host_argument(ctx, argc, argv, 2));
-    const struct host_socket *s = is_data ? find(ctx, argc, argv) : NULL;
+    struct host_socket *s = is_data ? find(ctx, argc, argv) : NULL;
+    if (s != NULL)
+        note_writer(s);
     const bool has_room = s != NULL && tcp_client_write(s->client, data.s);
     jsbytes_close(&data);
     return s != NULL ? JSValueMakeBoolean(ctx, has_room) : JSValueMakeUndefined(ctx);

@@ -21,6 +21,7 @@ struct host_stream {
     const struct host_stream_source *source; /* NULL: the stream has ended */
     void *user;
     struct buf buffered;
+    struct buf encoded;
     char *error;   /* NULL unless the stream failed */
     double ticket; /* of the waiting read; 0: none */
     bool is_peek;  /* the last read leaves the data for host_stream_move() */
@@ -31,6 +32,7 @@ static void destroy(struct host_stream *s)
     ilist_remove(&s->pending.node);
     ilist_remove(&s->pending.ready);
     buf_finish(&s->buffered);
+    buf_finish(&s->encoded);
     free(s->error);
     free(s);
 }
@@ -50,6 +52,17 @@ double host_stream_id(const struct host_stream *s)
 size_t host_stream_window(const struct host_stream *s)
 {
     return buf_available(&s->buffered);
+}
+
+struct buf *host_stream_encoded(struct host_stream *s)
+{
+    return &s->encoded;
+}
+
+static void drop_encoded(struct host_stream *s)
+{
+    buf_finish(&s->encoded);
+    s->encoded.max = 0;
 }
 
 /* Moves all buffered data into an ArrayBuffer, unless the read only peeks. */
@@ -156,6 +169,16 @@ void host_stream_end_later(struct host_stream *s, const char *error)
     defer(s);
 }
 
+bool host_stream_count(int64_t *unwritten, size_t len, bool is_end)
+{
+    if (*unwritten < 0)
+        return true;
+    if (len > (uint64_t)*unwritten)
+        return false;
+    *unwritten -= (int64_t)len;
+    return !is_end || *unwritten == 0;
+}
+
 static struct host_stream *find(const struct script_run *r, double id)
 {
     ilist_for_each (n, &r->pending) {
@@ -205,6 +228,7 @@ static JSValueRef read(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
         return JSValueMakeNull(ctx);
     if (s->ticket > 0)
         return jsvalue_throw(ctx, exception, "the body is already being read");
+    drop_encoded(s);
     s->is_peek = host_flag(ctx, argc, argv, 3);
     if (s->buffered.len == 0 && s->source != NULL)
         s->source->set_window(s->user, host_stream_window(s));
@@ -216,6 +240,25 @@ static JSValueRef read(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
     else if (s->source != NULL)
         s->source->set_window(s->user, host_stream_window(s));
     return now;
+}
+
+/* streamEncoded(handle, id): the start of the encoded body, which later reads continue; undefined if
+ * the stream stays decoded */
+static JSValueRef take_encoded(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
+                               size_t argc, const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    const struct script_run *r = host_run(ctx, argc, argv, exception);
+    struct host_stream *s = r != NULL ? find(r, host_number(ctx, argc, argv, 1)) : NULL;
+    if (s == NULL || s->encoded.max == 0 || s->error != NULL)
+        return JSValueMakeUndefined(ctx);
+    const JSValueRef start = jsvalue_array_buffer(ctx, buf_str(&s->encoded), exception);
+    drop_encoded(s);
+    buf_clear(&s->buffered);
+    if (s->source != NULL)
+        s->source->stop_decoding(s->user);
+    return start;
 }
 
 /* streamCancel(handle, id) */
@@ -232,5 +275,7 @@ static JSValueRef cancel_by_id(JSContextRef ctx, JSObjectRef function, JSObjectR
     return JSValueMakeUndefined(ctx);
 }
 
-const struct host_function host_stream_functions[] = {
-    {"streamRead", read}, {"streamCancel", cancel_by_id}, {NULL, NULL}};
+const struct host_function host_stream_functions[] = {{"streamRead", read},
+                                                      {"streamEncoded", take_encoded},
+                                                      {"streamCancel", cancel_by_id},
+                                                      {NULL, NULL}};

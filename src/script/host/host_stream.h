@@ -21,6 +21,9 @@ struct host_stream_source {
     /* The reader cancelled or the run ended. Neither the stream nor user is used afterwards. Not
      * called after host_stream_end(). */
     void (*cancel)(void *user);
+    /* Makes the source push the encoded bytes that follow host_stream_encoded(). NULL if it keeps
+     * none there. */
+    void (*stop_decoding)(void *user);
 };
 
 /* Opens a stream with a window of HOST_STREAM_WINDOW bytes. Borrows source. r owns the stream,
@@ -39,6 +42,10 @@ size_t host_stream_window(const struct host_stream *s);
  * cancel(). */
 void host_stream_push(struct host_stream *s, struct str data);
 
+/* Returns the buffer in which a source that decodes may keep all its input. A reader can take that
+ * in place of the decoded bytes. The first read sets its maximum to 0, which means none. */
+struct buf *host_stream_encoded(struct host_stream *s);
+
 /* Moves the buffered data of the stream with that ID, if it exists. Returns false if to is full. */
 bool host_stream_move(const struct script_run *r, double id, struct buf *to)
     __attribute__((warn_unused_result));
@@ -49,5 +56,11 @@ void host_stream_end(struct host_stream *s, const char *error);
 
 /* Like host_stream_end(), but settles a waiting read from the loop. */
 void host_stream_end_later(struct host_stream *s, const char *error);
+
+#define HOST_STREAM_WRONG_LENGTH "the body stream does not have its declared length"
+
+/* Subtracts a chunk that JavaScript sends from the rest of its body's declared length; negative: it
+ * has none. Returns false if the body is too long, or ends too early. */
+bool host_stream_count(int64_t *unwritten, size_t len, bool is_end);
 
 #endif

@@ -12,13 +12,14 @@
 
 #include "base/hmap.h"
 #include "base/mem.h"
+#include "script/jsc/icu_library.h"
 #include "script/jsc/interpose.h"
 #include "script/jsc/jsc_library.h"
 
 /* A smaller buffer takes little more than its objects in the heap. */
 enum { BUFFER_MIN = 256 };
 enum { SMALL_ACCOUNT_DIVISOR = 8 }; /* of buffers_max */
-enum { DENIED_MIN = 64 * 1024, TOTAL_FACTOR = 8, ICU_VERSION_MIN = 60, ICU_VERSION_MAX = 120 };
+enum { DENIED_MIN = 64 * 1024, TOTAL_FACTOR = 8 };
 
 struct heap_account {
     struct hmap_node node; /* in accounts while it is open */
@@ -259,21 +260,13 @@ static void icu_free(const void *user, void *p)
     free(p);
 }
 
-/* ICU is a dependency of JavaScriptCore, and its symbols end with its version. */
 bool heap_ledger_record_icu(void)
 {
     void (*set)(const void *, void *(*)(const void *, size_t),
                 void *(*)(const void *, void *, size_t), void (*)(const void *, void *), int *);
-    for (int version = ICU_VERSION_MIN; version <= ICU_VERSION_MAX; version++) {
-        char name[32];
-        (void)snprintf(name, sizeof(name), "u_setMemoryFunctions_%d", version);
-        void *symbol = dlsym(RTLD_DEFAULT, name);
-        if (symbol == NULL)
-            continue;
-        int status = 0;
-        memcpy((void *)&set, (const void *)&symbol, sizeof(set));
-        set(NULL, icu_malloc, icu_realloc, icu_free, &status);
-        return status == 0;
-    }
-    return false;
+    int status = 0;
+    if (!icu_library_find("u_setMemoryFunctions", (void *)&set))
+        return false;
+    set(NULL, icu_malloc, icu_realloc, icu_free, &status);
+    return status == 0;
 }

@@ -21,12 +21,14 @@ struct script_module {
     struct script_code *code; /* a reference; NULL once the program has left its realm */
     bool is_shared;           /* its scope is the namespace */
     bool has_background;      /* its timers outlive their request */
+    bool is_worker;           /* in Workers mode, its sockets close with their request */
     bool starts_once;         /* its top-level code awaits, and other routes may share the result */
     char *options;            /* on this route, as JSON; NULL: none */
     bool reads_request;       /* it needs that body buffered, with those options */
     bool reads_response;
     struct script_limits limits; /* the server's limits with the module's overrides */
     bool has_own_cpu;            /* it sets limits.cpu, and so gets no burst allowance */
+    uint64_t own_wall_ms;        /* limits.wall unless that is the server's; else 0 */
     bool bounds_work;            /* as "boundsWork" in compiler/compiler.h */
     bool may_use_function;       /* as "mayUseFunction" there */
     uint64_t credit;             /* log budget, in thousandths of a line */

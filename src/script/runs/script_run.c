@@ -178,6 +178,7 @@ static void stop(struct script_run *r, enum script_status status)
         stop_detached(r, status);
         return;
     }
+    r->vm->bindings->socket_stop(r);
     if (!r->calling) {
         char *text = limit_text(r, status);
         r->vm->bindings->body_fail(r, text);
@@ -214,6 +215,7 @@ void script_run_strand(struct script_run *r)
     (void)snprintf(text, sizeof(text),
                    "%s: the promise of %.*s was lost when a limit terminated another run",
                    r->module->name, STR_ARG(script_function_name(r->function)));
+    r->vm->bindings->socket_stop(r);
     end_failed(r, SCRIPT_STRANDED, mem_strdup(text));
 }
 
@@ -230,6 +232,7 @@ static struct buf take_received(struct script_run *r)
 static void report(struct script_run *r)
 {
     char *text = r->text;
+    char *log_text = r->log_text;
     const bool is_repeatable = r->status == SCRIPT_STRANDED && script_run_is_repeatable(r);
     struct buf body = take_received(r);
     const struct script_outcome outcome = {
@@ -238,6 +241,7 @@ static void report(struct script_run *r)
         .request_body = is_repeatable && r->x->request_body.streamed ? &body : NULL,
         .responded = r->status == SCRIPT_OK && r->x->response_sent,
         .text = {text, text != NULL ? r->text_len : 0},
+        .log_text = str_of(r->status == SCRIPT_THREW ? log_text : NULL),
         .limit = r->status == SCRIPT_THREW ? r->limit : limit_of(r->status),
         .module = r->module != NULL ? script_module_name(r->module) : (struct str){0},
         .function = script_function_name(r->function),
@@ -245,13 +249,14 @@ static void report(struct script_run *r)
     stop_counts_add_call(r);
     if (r->status != SCRIPT_SHED)
         script_timing_end(r, r->status != SCRIPT_OK);
-    r->text = NULL;
+    r->text = r->log_text = NULL;
     r->calling = false;
     r->ended = false;
     timeout_clear(&r->wall);
     r->done(r->user, &outcome); /* may destroy r */
     buf_finish(&body);
     free(text);
+    free(log_text);
 }
 
 void script_run_report(struct script_vm *vm)
@@ -610,6 +615,8 @@ void script_run_destroy(struct script_run *r)
         return;
     discard_call(r);
     const bool is_awaited = drop_pending(r) || r->awaits_service || r->has_dropped_awaited;
+    if (r->owns_sockets)
+        r->vm->bindings->socket_end(r);
     /* Remove the handle before notifying JavaScript, so that it cannot start new operations. */
     script_vm_remove(r->vm, r->handle);
     if (is_awaited)
@@ -621,6 +628,7 @@ void script_run_destroy(struct script_run *r)
     ilist_remove(&r->node);
     script_program_unref(r->program);
     free(r->text);
+    free(r->log_text);
     free(r->request_id);
     free(r->trace_id);
     free(r->traceparent);

@@ -24,9 +24,10 @@ enum script_run_settlement { SCRIPT_RUN_REJECT, SCRIPT_RUN_RESOLVE, SCRIPT_RUN_A
 
 /* State of a run's streamed bodies. host/host_body_stream.c operates on it. */
 struct script_body_stream {
-    double ticket; /* for events of the body that JavaScript produces; 0: there is none */
-    bool finished; /* the end of that body was passed to the proxy */
-    size_t left;   /* bytes that JavaScript may write before the next pull */
+    double ticket;     /* for events of the body that JavaScript produces; 0: there is none */
+    bool finished;     /* the end of that body was passed to the proxy */
+    size_t left;       /* bytes that JavaScript may write before the next pull */
+    int64_t unwritten; /* bytes that its declared length still needs; -1: it has none */
     struct timeout idle;
     struct host_body_stream_producer *producer; /* writes in place of JavaScript; may be NULL */
     struct host_stream *in[SCRIPT_SIDE_COUNT];  /* incoming bodies that still have a source */
@@ -81,6 +82,7 @@ struct script_run {
     bool has_entered;         /* JavaScript knows the request */
     bool is_background;       /* of a module instance, not a request: script_background.h */
     bool has_websocket;       /* it has opened one */
+    bool owns_sockets;        /* it has opened one that closes with it (host/host_socket.h) */
     bool is_cancel_queued;    /* see script_job_cancel() */
     bool has_effects; /* it has written to the store or a quota, or fetched by an unsafe method */
     struct ilist_node detached_node; /* in the VM's detached runs */
@@ -95,6 +97,7 @@ struct script_run {
     unsigned hits;           /* a bit for each exceeded limit */
     char *text;              /* of the outcome; owned */
     size_t text_len;         /* text may contain NULs */
+    char *log_text;          /* of the outcome; owned; may be NULL */
     script_done_fn done;
     void *user;
     struct ilist_node finished_node;

@@ -103,6 +103,7 @@ void script_wait_until_log(const struct script_run *r, const char *text)
 void script_wait_until_end(struct script_run *r, const char *text)
 {
     script_wait_until_log(r, text);
+    r->vm->bindings->socket_stop(r);
     r->is_dropped = true;
     release_slot(r);
     loop_schedule(r->vm->loop, &r->vm->deferred);

@@ -26,6 +26,10 @@ struct script_bindings {
 
     /* host_websocket_stop() */
     void (*websocket_stop)(struct script_run *r, enum script_status status, const char *error);
+
+    /* Sockets: see host_socket.h. */
+    void (*socket_stop)(const struct script_run *r);
+    void (*socket_end)(const struct script_run *r);
 };
 
 #endif

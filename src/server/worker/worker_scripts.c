@@ -144,6 +144,13 @@ static void script_fetch_shed(void *user, struct str ns, const char *reason)
     node_overload_add(w->node, &subject, reason);
 }
 
+static void script_sockets_leaked(void *user, struct str ns, const char *reason)
+{
+    const struct worker *w = user;
+    const struct node_overload_subject subject = {.kind = NODE_OVERLOAD_SOCKETS, .ns = ns};
+    node_overload_add(w->node, &subject, reason);
+}
+
 static void script_export_fault(void *user, const struct script_call_site *site, struct str js,
                                 struct str why)
 {
@@ -223,6 +230,7 @@ void worker_scripts_open(struct worker *w)
                                .over_heap = script_over_heap,
                                .discarded = script_discarded,
                                .fetch_shed = script_fetch_shed,
+                               .sockets_leaked = script_sockets_leaked,
                                .export_fault = script_export_fault,
                                .is_fair = true,
                                .sockets = w->sockets,

@@ -167,3 +167,24 @@ test('log volume is bounded, and drops are reported', () => withGateway({ worker
     assert.equal(data.filter((line) => line.module === 'loud').length, 50);
     assert.ok(dropped > 1000 && dropped < 5000, `${dropped} were overwritten`);
 }));
+
+test('a logged error has its stack, code, cause and errors, which the client does not get', () => withGateway({ workers: 1 }, async (own) => {
+    await own.module('m', `function load() {
+            const refused = Object.assign(new Error("refused"), { code: "ECONNREFUSED", config: { token: "hidden" } });
+            const error = new Error("no user", { cause: new AggregateError([refused, { status: 7, request: { token: "hidden" } }, ...Array(999).fill("x".repeat(999))], "all failed") });
+            refused.cause = error;
+            throw error;
+        }
+        export function requestHandler() { try { load(); } catch (error) { console.error(error); throw error; } }
+        export const errorHandler = (ctx, error) => new Response(error.message);`);
+    await own.put('route', { name: 'm', paths: ['/'], methods: ['GET'], modules: ['m'] });
+    assert.match((await own.proxy('/')).text, /^m:3:\d+: Error: no user$/);
+    const lines = await until('both lines', () => {
+        const found = own.log.split('\n').filter((line) => line.includes('no user'));
+        return found.length === 2 && found;
+    });
+    for (const line of lines) {
+        assert.match(line, /Error: no user at load \(m:3:\d+\) at requestHandler \(m:7:\d+\) \[cause: AggregateError: all failed .*\[errors: Error: refused .*\[code: ECONNREFUSED\] \[cause: \.\.\.\]; \{status: 7\}; x+\.\.\..*996 more\]\]/);
+        assert.ok(line.length < 4096 && !line.includes('hidden'));
+    }
+}));

@@ -21,7 +21,7 @@ static const struct global GLOBALS[] = {
     {"(() => { const d = new TextDecoder(); return d.decode(new Uint8Array([0xe2, 0x82]), { "
      "stream: true }) + '|' + d.decode(new Uint8Array([0xac])); })()",
      "|\xe2\x82\xac"},
-    {"(() => { try { new TextDecoder('koi8-r'); } catch (e: any) { return e.name; } })()",
+    {"(() => { try { new TextDecoder('utf-7'); } catch (e: any) { return e.name; } })()",
      "RangeError"},
     {"new TextDecoder('utf-16le').decode(new Uint8Array([0xac, 0x20, 0x3d, 0xd8, 0, 0xde, 0, 0xdc, "
      "1]))",
