@@ -84,3 +84,21 @@ test('ioredis: a shared client reconnects, and never mixes replies', async () =>
     }));
     assert.ok(answered >= 400 - 4 * 8, `${answered} responses`);
 });
+
+test('Workers mode: clients that requests do not close leave no connection', async () => {
+    const count = () => [postgres.query("select count(*) from pg_stat_activity where application_name = 'worker'"), redis.command('client', 'list').includes('name=worker')];
+    await deploy(gateway, 'worker', program(postgres, `import pg from "pg";
+        import postgres from "postgres";
+        import Redis from "ioredis";
+        const clients = {
+            pg: () => new pg.Pool({ ...options, application_name: "worker" }).query("select 1"),
+            postgres: () => postgres({ ...options, connection: { application_name: "worker" } })\`select 1\`,
+            redis: () => new Redis({ ...options, port: ${redis.port}, connectionName: "worker" }).ping(),
+        };
+        const run = (name) => clients[name]().then(() => "ok");`), { workersMode: true, background: false });
+    const logged = gateway.log.length;
+    for (let i = 0; i < 5; i++)
+        for (const name of ['redis', 'pg', 'postgres']) assert.equal((await get(`/worker/${name}`)).text, 'ok', gateway.log.slice(logged));
+    await until('the connections are closed', () => count().join() === '0,false');
+    assert.doesNotMatch(gateway.log.slice(logged), /unhandled|in a listener/i);
+});

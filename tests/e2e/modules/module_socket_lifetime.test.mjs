@@ -42,6 +42,16 @@ test('a limit closes the sockets that the stopped request used last, and no othe
     await until('another is closed', () => server.open.size === 1);
 });
 
+test('in Workers mode, sockets close with their request, without an event', async (t) => {
+    const { server, call } = await serve(t, 'worker', { workersMode: true });
+    for (let i = 0; i < 12; i++) assert.equal(await call('use', i), 'ping');
+    await call('later');
+    await until('waitUntil() has used its socket', async () => (await call('events')).length > 0);
+    await until('all are closed', () => server.open.size === 0);
+    assert.deepEqual(await call('events'), ['ping']);
+    assert.match((await call('use', 0)).message, /closed with the request that opened it/);
+});
+
 test('doctor reports sockets that pile up, but not those of a pool', async (t) => {
     const { call } = await serve(t, 'leaky');
     for (let i = 0; i < 24; i++) await call('use', `pooled ${i >> 1}`);
