@@ -1,6 +1,6 @@
 // A measured server: its start, its CPU time and its memory.
 import { execFileSync, spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { freePort, SERVER } from '../../tests/e2e/lib/gateway.mjs';
@@ -24,7 +24,16 @@ async function cpuTime(pids: number[]): Promise<number> {
     throw new Error('a process has ended');
 }
 
-const family = (pid: number): number[] => [pid, ...(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? []).map(Number).flatMap(family)];
+/** Omits nginx's cache loader, which serves no request and ends after a minute. */
+function family(pid: number): number[] {
+    try {
+        if (/^$|cache loader/.test(readFileSync(`/proc/${pid}/cmdline`, 'utf8'))) return [];
+        return [pid, ...(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? []).map(Number).flatMap(family)];
+    } catch (error) {
+        if (existsSync(`/proc/${pid}`)) throw error;
+        return [];
+    }
+}
 
 export const PEERS = findPeers().filter(({ name }) => name in CONFIGURE);
 
