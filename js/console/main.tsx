@@ -8,6 +8,7 @@ import { CallersPage } from './callers_page.js';
 import { CertificatesPage } from './certificates_page.js';
 import { FailuresPage } from './failures_page.js';
 import { OverviewPage } from './overview_page.js';
+import { ProfilePage } from './profile_page.js';
 import { RoutePage } from './route_page.js';
 import { TracesPage } from './trace_page.js';
 import { cluster, ClusterPage, refreshCluster } from './cluster_page.js';
@@ -39,6 +40,7 @@ const otherPages: Record<string, { title: string; page: (p: { parts: string[] })
     certificates: { title: 'Certificates', page: CertificatesPage },
     failures: { title: 'Failures', page: FailuresPage },
     traces: { title: 'Traces', page: TracesPage, isOffered: isEditorAnywhere },
+    profiler: { title: 'Profiler', page: ProfilePage },
     stats: { title: 'Statistics', page: StatsPage },
     usage: { title: 'Usage', page: UsagePage },
     history: { title: 'History', page: HistoryPage },

@@ -8,6 +8,7 @@
 #include "base/str.h"
 #include "change/change_server.h"
 
+struct admin_profile_request;
 struct buf;
 struct change_sink;
 struct engine;
@@ -201,6 +202,8 @@ struct admin_options {
     void (*retry_order)(void *user, const struct model_ref *domain,
                         void (*done)(void *done_user, const struct err *e, int64_t wait_ms),
                         void *done_user);
+    /* Same as profiler_record() (server/jobs/profiler.h). */
+    void (*profile)(void *user, const struct admin_profile_request *request);
     struct http_client *client; /* for connection tests; borrowed; may be NULL */
     struct node_segment *node;  /* shared memory with upstream health; borrowed */
     struct journal *journal;    /* module logs; borrowed */

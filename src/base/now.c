@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "base/paused_time.h"
 #include "base/time_units.h"
 
 static struct timespec read_clock(clockid_t id)
@@ -15,7 +16,7 @@ static struct timespec read_clock(clockid_t id)
 uint64_t now_mono_ns(void)
 {
     struct timespec ts = read_clock(CLOCK_MONOTONIC);
-    return (uint64_t)ts.tv_sec * 1000000000u + (uint64_t)ts.tv_nsec;
+    return (uint64_t)ts.tv_sec * 1000000000u + (uint64_t)ts.tv_nsec - paused_time_ns();
 }
 
 uint64_t now_thread_ns(void)

@@ -17,8 +17,8 @@ const struct usage project_usage_init = {
     .summary = "create an npm project with a starter module and its test",
     .text = "Writes a starter module, its test, tsconfig.json and the DGate type declarations to "
             "DIR (default: the current folder), and creates DIR if necessary. If one of the files "
-            "exists, nothing is written. It adds package.json, dgate.yaml and .gitignore unless "
-            "they exist.",
+            "exists, nothing is written. It adds package.json, dgate.yaml, .gitignore and "
+            ".vscode/launch.json unless they exist.",
     .options = INIT_OPTIONS,
     .option_count = ARRAY_LEN(INIT_OPTIONS),
     .status = "0 success, 1 nothing was written, 2 usage error",

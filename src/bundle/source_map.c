@@ -1,30 +1,13 @@
 #include "bundle/source_map.h"
 
 #include <stdint.h>
-#include <string.h>
+
+#include "codec/mappings.h"
 
 static const char DIGITS[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
-enum { DIGIT_BITS = 5, DIGIT_MORE = 1 << DIGIT_BITS, NUMBER_BITS_MAX = 35, NUMBER_SIZE = 16 };
+enum { DIGIT_BITS = 5, DIGIT_MORE = 1 << DIGIT_BITS, NUMBER_SIZE = 16 };
 enum field { GENERATED, SOURCE, LINE, COLUMN, NAME, FIELD_COUNT };
-
-/* Consumes a base64 VLQ. */
-static bool read_number(struct str *rest, int64_t *ret)
-{
-    uint64_t value = 0;
-    for (unsigned shift = 0; rest->len > 0 && shift < NUMBER_BITS_MAX; shift += DIGIT_BITS) {
-        const char *digit = memchr(DIGITS, rest->p[0], sizeof(DIGITS) - 1);
-        if (digit == NULL)
-            return false;
-        *rest = str_skip(*rest, 1);
-        value |= (uint64_t)((digit - DIGITS) % DIGIT_MORE) << shift;
-        if (digit - DIGITS < DIGIT_MORE) {
-            *ret = (value & 1) != 0 ? -(int64_t)(value >> 1) : (int64_t)(value >> 1);
-            return true;
-        }
-    }
-    return false;
-}
 
 static bool add_number(struct buf *out, int64_t n)
 {
@@ -50,7 +33,7 @@ static bool compact_segment(struct compaction *c, struct str segment)
 {
     size_t count = 0;
     for (int64_t step = 0; segment.len > 0; count++) {
-        if (count == FIELD_COUNT || !read_number(&segment, &step))
+        if (count == FIELD_COUNT || !mappings_read_number(&segment, &step))
             return false;
         c->read[count] += step;
         if (c->read[count] < 0 || c->read[count] > INT32_MAX)

@@ -37,6 +37,7 @@
 #include "cli/ops/failures_command.h"
 #include "cli/ops/health_command.h"
 #include "cli/ops/logs_command.h"
+#include "cli/ops/profile_command.h"
 #include "cli/ops/stats_command.h"
 #include "cli/ops/status_command.h"
 #include "cli/ops/top_command.h"
@@ -49,16 +50,41 @@ static const struct command *const LOCAL[] = {&project_commands_init, &local_dev
                                               &project_commands_test, &check_command,
                                               &run_command,           &reload_command};
 
-static const struct command *const COMMON[] = {
-    &apply_command,      &diff_command,         &plan_command,       &expand_command,
-    &export_command,     &import_command,       &history_command,    &revert_command,
-    &rollback_command,   &backup_command,       &restore_command,    &dev_command,
-    &logs_command,       &failures_command,     &trace_command,      &doctor_command,
-    &events_command,     &stats_command,        &top_command,        &usage_command,
-    &login_command,      &logout_command,       &context_command,    &change_password_command,
-    &status_command,     &cluster_command,      &encryption_command, &health_command,
-    &version_command,    &completion_command,   &schema_command,     &builtin_command,
-    &credential_command, &hash_password_command};
+static const struct command *const COMMON[] = {&apply_command,
+                                               &diff_command,
+                                               &plan_command,
+                                               &expand_command,
+                                               &export_command,
+                                               &import_command,
+                                               &history_command,
+                                               &revert_command,
+                                               &rollback_command,
+                                               &backup_command,
+                                               &restore_command,
+                                               &dev_command,
+                                               &logs_command,
+                                               &failures_command,
+                                               &trace_command,
+                                               &profile_command,
+                                               &doctor_command,
+                                               &events_command,
+                                               &stats_command,
+                                               &top_command,
+                                               &usage_command,
+                                               &login_command,
+                                               &logout_command,
+                                               &context_command,
+                                               &change_password_command,
+                                               &status_command,
+                                               &cluster_command,
+                                               &encryption_command,
+                                               &health_command,
+                                               &version_command,
+                                               &completion_command,
+                                               &schema_command,
+                                               &builtin_command,
+                                               &credential_command,
+                                               &hash_password_command};
 
 const struct command *command_table_at(size_t i)
 {

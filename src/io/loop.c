@@ -9,6 +9,7 @@
 
 #include "base/mem.h"
 #include "base/now.h"
+#include "base/paused_time.h"
 #include "base/time_units.h"
 #include "io/send_batch.h"
 
@@ -91,7 +92,7 @@ static void run_tasks(struct loop *l)
 static int uv_timeout_ms(const struct loop *l)
 {
     const int ms = uv_backend_timeout(&l->uv);
-    const uint64_t lag = loop_now_ms(l) - uv_now(&l->uv);
+    const uint64_t lag = loop_now_ms(l) + paused_time_ms() - uv_now(&l->uv);
     if (ms <= 0)
         return ms;
     return lag < (uint64_t)ms ? ms - (int)lag : 0;
@@ -218,7 +219,8 @@ void loop_destroy(struct loop *l)
 uint64_t loop_now_ms(const struct loop *l)
 {
     const uint64_t ms = l->now_ns / NS_PER_MS;
-    const uint64_t uv_ms = uv_now(&l->uv); /* more recent inside libuv callbacks */
+    const uint64_t uv_ms =
+        uv_now(&l->uv) - paused_time_ms(); /* more recent inside libuv callbacks */
     return ms > uv_ms ? ms : uv_ms;
 }
 

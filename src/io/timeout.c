@@ -6,6 +6,7 @@
 
 #include "base/mem.h"
 #include "base/now.h"
+#include "base/paused_time.h"
 #include "base/time_units.h"
 #include "io/loop.h"
 
@@ -35,7 +36,8 @@ static void on_timer(uv_timer_t *uv)
 
 static void arm(struct timeout_handle *h, uint64_t due_ms)
 {
-    const uint64_t now = uv_now(loop_uv(h->owner->loop)); /* the base of libuv's timers */
+    /* the base of libuv's timers */
+    const uint64_t now = uv_now(loop_uv(h->owner->loop)) - paused_time_ms();
     h->armed_ms = due_ms;
     (void)uv_timer_start(&h->uv, on_timer, due_ms > now ? due_ms - now : 0, 0);
 }

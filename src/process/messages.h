@@ -38,6 +38,8 @@ enum message_type {
     /* control -> worker, if pods share state: whether it is available (0/1), count, then per
      * namespace whose state is that of a deleted one: bytes */
     MESSAGE_SHARED_STATE,
+    /* control -> worker: empty; report the profiler's samples, and sample for a moment longer */
+    MESSAGE_SAMPLE,
 };
 
 /* MESSAGE_CALL operations that workers issue for themselves, not for modules.
@@ -52,6 +54,7 @@ enum {
     /* the result of a MESSAGE_RUN: {"id","namespace","module","durationMs"[,"error"]} */
     MESSAGES_CALL_RUN_RESULT = 2100,
     MESSAGES_CALL_DNS_RESULT, /* the same for a DNS provider: acme/acme_provider.h */
+    MESSAGES_CALL_SAMPLES,    /* a report of codec/json/cpu_profile.h */
 };
 
 #endif

@@ -546,6 +546,14 @@ void worker_links_announce_endpoints(struct worker_links *l, struct str ns, stru
     buf_finish(&b);
 }
 
+void worker_links_request_samples(struct worker_links *l)
+{
+    for (uint32_t i = 0; i < launch_slots(l->options.launch); i++) {
+        if (l->by_slot[i] != NULL && l->by_slot[i]->last_type >= MESSAGE_SAMPLE)
+            ipc_send(l->by_slot[i]->ipc, MESSAGE_SAMPLE, STR(""));
+    }
+}
+
 static struct link *next_runner(const struct worker_links *l)
 {
     const uint32_t slots = launch_slots(l->options.launch);

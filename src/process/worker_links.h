@@ -55,6 +55,9 @@ void worker_links_watch_geoip(struct worker_links *l, void (*fn)(void *user, int
 /* Tells every worker that the discovered endpoints of a service have changed. */
 void worker_links_announce_endpoints(struct worker_links *l, struct str ns, struct str service);
 
+/* Sends a MESSAGE_SAMPLE to every worker. */
+void worker_links_request_samples(struct worker_links *l);
+
 /* Returns true if a worker can take a MESSAGE_RUN. */
 bool worker_links_can_run(const struct worker_links *l);
 

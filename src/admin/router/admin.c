@@ -18,6 +18,7 @@
 #include "admin/diagnose/admin_certificates.h"
 #include "admin/diagnose/admin_failures.h"
 #include "admin/diagnose/admin_findings.h"
+#include "admin/diagnose/admin_profile.h"
 #include "admin/diagnose/admin_route_status.h"
 #include "admin/diagnose/admin_service_health.h"
 #include "admin/diagnose/admin_traces.h"
@@ -143,6 +144,8 @@ static const struct fixed_path server_paths[] = {
     {"/api/v1/rollback", {.post = admin_history_rollback, .authorize = admin_authz_any_caller}},
     {"/api/v1/logs", {.get = admin_logs_list, .by_namespace = true}},
     {"/api/v1/failures", {.get = admin_failures_list, .checks_access = true}},
+    {"/api/v1/profile",
+     {.post = admin_profile_record, .authorize = admin_profile_authorize, .changes_nothing = true}},
     {"/api/v1/attention",
      {.get = admin_findings_attention, .checks_access = true, .is_diagnostic = true}},
     {"/api/v1/doctor",

@@ -185,7 +185,8 @@ enum exit_status api_call_in_namespace(struct client *c, const struct client_req
     struct client_request request = *r;
     struct buf path;
     buf_init(&path, PATH_MAX_BYTES);
-    const bool ok = buf_addf(&path, "%s%s", r->path, ns != NULL ? "?namespace=" : "") &&
+    const char *parameter = strchr(r->path, '?') != NULL ? "&namespace=" : "?namespace=";
+    const bool ok = buf_addf(&path, "%s%s", r->path, ns != NULL ? parameter : "") &&
                     url_encode(&path, str_of(ns));
     request.path = buf_cstr(&path);
     const enum exit_status status =

@@ -10,6 +10,7 @@
 #include "base/container.h"
 #include "cli/dev/dev_command.h"
 #include "cli/dev/file_watch.h"
+#include "cli/local/dev_inspector.h"
 #include "cli/local/dev_server.h"
 #include "cli/term/diag.h"
 #include "cli/term/interrupt.h"
@@ -21,7 +22,7 @@
 
 #define SYSTEM_FILE "/etc/dgate/config.yaml"
 
-enum { CONFIG = DEV_SERVER_PORT_COUNT, FILE_OPTION, TEST, FRESH };
+enum { CONFIG = DEV_SERVER_PORT_COUNT, FILE_OPTION, TEST, FRESH, INSPECT, INSPECT_PORT };
 
 enum { DEFAULT_ADMIN_PORT = 9080, SITES_SHOWN = 20 };
 
@@ -39,6 +40,9 @@ static const struct usage_option OPTIONS[] = {
     [FILE_OPTION] = {"--file", "-f", "FILE", "same as --config"},
     [TEST] = {"--test", NULL, NULL, "run dgate test after each save"},
     [FRESH] = {"--fresh", NULL, NULL, "use empty, temporary data, also with keep_dev_data"},
+    [INSPECT] = {"--inspect", NULL, NULL, "let VS Code or Chrome DevTools debug the modules"},
+    [INSPECT_PORT] = {"--inspect-port", NULL, "PORT",
+                      "port for --inspect, which it implies; 0: any (default: 9229)"},
     WRANGLER_TOOL_ENV,
     WRANGLER_TOOL_MAIN,
 };
@@ -62,6 +66,7 @@ struct dev {
     json_t *sites; /* as last printed */
     struct server_file file;
     struct dev_server server;
+    struct dev_inspector inspector;
     struct file_watch *watch;
 };
 
@@ -138,6 +143,8 @@ static bool bundle(struct dev *d)
         if (path != NULL)
             (void)!file_watch_add(d->watch, path);
     }
+    if (ok)
+        dev_inspector_update(&d->inspector, &d->file, inputs);
     json_decref(inputs);
     return ok;
 }
@@ -196,7 +203,8 @@ static enum exit_status start(struct dev *d)
             "there is no dgate.yaml here; dgate init creates one, and --config names another");
     if (access(path, R_OK) != 0)
         return diag_usage("cannot read %s: %s", path, strerror_r(errno, why, sizeof(why)));
-    if (!check_ports(&d->server) || !server_file_keep_private())
+    if (!check_ports(&d->server) || !server_file_keep_private() ||
+        !dev_inspector_start(&d->inspector))
         return EXIT_STATUS_FAILED;
     d->server.file = &d->file;
     d->server.interrupt = interrupt_catch();
@@ -221,6 +229,9 @@ static bool set_option(struct dev *d, const struct arguments *a, int option)
         d->tests = true;
     } else if (option == FRESH) {
         d->server.is_fresh = true;
+    } else if (option == INSPECT || option == INSPECT_PORT) {
+        d->inspector.is_wanted = true;
+        return option == INSPECT || arguments_number(a, option, 0, UINT16_MAX, &d->inspector.port);
     } else if (option >= CONFIG) {
         d->flag = a->value;
     } else if (arguments_number(a, option, 0, UINT16_MAX, &port)) {
@@ -233,7 +244,7 @@ static bool set_option(struct dev *d, const struct arguments *a, int option)
 
 static enum exit_status run(struct global_options *g, char **args)
 {
-    struct dev d = {.server.ports = {-1, -1, -1}};
+    struct dev d = {.server.ports = {-1, -1, -1}, .inspector.port = DEV_INSPECTOR_PORT};
     struct arguments a;
     int option = 0;
     arguments_init(&a, &USAGE, args);
@@ -252,6 +263,7 @@ static enum exit_status run(struct global_options *g, char **args)
     server_file_init(&d.file, d.flag);
     wrangler_tool_set("command", "dev");
     status = start(&d);
+    dev_inspector_stop(&d.inspector);
     server_file_finish(&d.file);
     json_decref(d.sites);
     return status;

@@ -74,7 +74,8 @@ static void forget_contents(struct server_file *f)
     json_decref(f->sources);
     json_decref(f->origins);
     json_decref(f->sites);
-    f->sources = f->origins = f->sites = NULL;
+    json_decref(f->modules);
+    f->sources = f->modules = f->origins = f->sites = NULL;
 }
 
 void server_file_finish(struct server_file *f)
@@ -124,6 +125,7 @@ bool server_file_bundle(struct server_file *f, json_t *inputs)
         return wrangler_tool_check_used(); /* a pipe can be read only once */
     (void)!resource_file_load(f->path, &file, &warnings, &problems, &e);
     f->sources = json_incref(file.sources);
+    f->modules = json_incref(json_object_get(file.lists, "modules"));
     f->origins = json_incref(file.origins);
     f->sites = json_incref(file.sites);
     if (inputs != NULL && file.sources != NULL)

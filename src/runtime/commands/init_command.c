@@ -20,13 +20,15 @@ extern const char js_init_hono[];
 extern const char js_init_hono_test[];
 extern const char js_init_hono_package[];
 extern const char js_init_hono_resources[];
+extern const char js_init_launch[];
 extern const char js_init_project[];
 extern const char js_types_dgate[];
 extern const char js_types_imports[];
 extern const char js_types_test[];
 extern const char js_types_web[];
 
-#define TYPES_FOLDER "types"
+#define TYPES_FOLDER  "types"
+#define EDITOR_FOLDER ".vscode"
 
 enum role { SOURCE, OPTIONAL /* an existing file stays */, DECLARATION };
 
@@ -47,6 +49,7 @@ TEMPLATES[] = {
     {"package.json", js_init_hono_package, "hono", OPTIONAL},
     {"dgate.yaml", js_init_hono_resources, "hono", OPTIONAL},
     {".gitignore", ".dgate/\nnode_modules/\n", NULL, OPTIONAL},
+    {EDITOR_FOLDER "/launch.json", js_init_launch, NULL, OPTIONAL},
     {"tsconfig.json", js_init_project, NULL, SOURCE},
     {TYPES_FOLDER "/dgate.d.ts", js_types_dgate, NULL, DECLARATION},
     {TYPES_FOLDER "/imports.d.ts", js_types_imports, NULL, DECLARATION},
@@ -117,6 +120,7 @@ static bool write_files(const struct target *t)
     size_t i = 0;
     if (mkdirat(t->fd, TYPES_FOLDER, 0777) != 0 && errno != EEXIST)
         return print_file_error(t, TYPES_FOLDER);
+    const bool adds_editor = !t->types_only && mkdirat(t->fd, EDITOR_FOLDER, 0777) == 0;
     while (i < ARRAY_LEN(TEMPLATES) && (!t->selected[i] || write_file(t, &TEMPLATES[i])))
         i++;
     if (i == ARRAY_LEN(TEMPLATES))
@@ -125,6 +129,8 @@ static bool write_files(const struct target *t)
         if (t->selected[i])
             (void)unlinkat(t->fd, TEMPLATES[i].name, 0);
     (void)unlinkat(t->fd, TYPES_FOLDER, AT_REMOVEDIR); /* only if it is empty */
+    if (adds_editor)
+        (void)unlinkat(t->fd, EDITOR_FOLDER, AT_REMOVEDIR);
     return false;
 }
 

@@ -17,6 +17,7 @@
 #include "runtime/commands/site_import.h"
 #include "runtime/commands/test_command.h"
 #include "runtime/commands/wrangler_translation.h"
+#include "runtime/inspector_tool.h"
 #include "runtime/plan_tool.h"
 #include "runtime/trial_load.h"
 #include "script/jsc/jsc_library.h"
@@ -96,6 +97,8 @@ int main(int argc, char **argv)
     }
     if (strcmp(argv[1], "--plan") == 0) /* for dgate-cli */
         return plan_tool_run();
+    if (strcmp(argv[1], "--inspect") == 0) /* for dgate dev */
+        return inspector_tool_run(argv[2]);
     for (size_t i = 0; i < ARRAY_LEN(COMMANDS); i++)
         if (strcmp(argv[1], COMMANDS[i].name) == 0)
             return COMMANDS[i].run(argv + 2);

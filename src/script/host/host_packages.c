@@ -15,7 +15,10 @@ static JSValueRef evaluate(JSContextRef ctx, const char *text, JSStringRef *sour
 {
     if (*source == NULL)
         *source = JSStringCreateWithUTF8CString(text);
-    return JSEvaluateScript(ctx, *source, NULL, NULL, 1, exception);
+    JSStringRef url = JSStringCreateWithUTF8CString("dgate:packages");
+    const JSValueRef v = JSEvaluateScript(ctx, *source, NULL, url, 1, exception);
+    JSStringRelease(url);
+    return v;
 }
 
 /* packages(): the function of js/packages/main.ts */

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/paused_time.h"
 #include "base/time_units.h"
 
 enum { REFRESH_NS = 1000000 };
@@ -52,7 +53,7 @@ uint64_t clock_gettime_thread_at_ns(uint64_t mono_ns)
 
 uint64_t clock_gettime_thread_ns(void)
 {
-    return clock_gettime_thread_at_ns((uint64_t)read_ns(CLOCK_MONOTONIC));
+    return clock_gettime_thread_at_ns((uint64_t)read_ns(CLOCK_MONOTONIC) - paused_time_ns());
 }
 
 /* NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name): libc's are reserved */

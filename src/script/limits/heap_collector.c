@@ -4,6 +4,7 @@
 
 #include "base/now.h"
 #include "base/time_units.h"
+#include "script/debug/script_inspector.h"
 #include "script/jsc/jsc_private.h"
 #include "script/vm/script_vm.h"
 
@@ -38,7 +39,7 @@ void heap_collector_prepare_process(void)
 static void run_timers(const struct script_vm *vm)
 {
     GMainContext *context = g_main_context_get_thread_default();
-    if (js_engine_is_releasing(vm))
+    if (js_engine_is_releasing(vm) || script_inspector_is_open())
         return;
     for (int i = 0; i < GLIB_ITERATIONS && g_main_context_iteration(context, FALSE); i++) {
     }

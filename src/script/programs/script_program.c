@@ -17,6 +17,7 @@
 #include "model/policies/policies_rules.h"
 #include "model/routes/backends.h"
 #include "script/compiler/compiler.h"
+#include "script/debug/script_inspector.h"
 #include "script/jsc/jsc_library.h"
 #include "script/jsc/jsvalue.h"
 #include "script/programs/script_code.h"
@@ -151,12 +152,13 @@ static bool add_code(struct script_program *p, struct vm_entry *e, const struct 
                      unsigned index)
 {
     JSContextRef ctx = p->realm->ctx;
-    char url[512];
-    (void)snprintf(url, sizeof(url), "dgate:%llu/%s", (unsigned long long)p->number, m->name);
+    char url[SCRIPT_CODE_URL_SIZE];
+    script_code_format_url(p->modules[index].code, p->number, m->name, url);
     e->exception = NULL;
     const JSValueRef wrapper = wrap(ctx, m, str_of(url), &e->exception);
     if (e->exception != NULL)
         return false;
+    script_inspector_add(p->realm, m, url);
     const JSValueRef argv[] = {
         p->object,
         JSValueMakeNumber(ctx, index),

@@ -73,6 +73,8 @@ void script_vm_prepare_process(void)
     (void)setenv("JSC_thresholdForJITAfterWarmUp", "10000", 0);
     /* Collect when the heap has doubled, not tripled. */
     (void)setenv("JSC_heapGrowthMaxIncrease", "2", 0);
+    /* Without these maps, the profiler blames the wrong function in code that is already optimized. */
+    (void)setenv("JSC_alwaysGeneratePCToCodeOriginMap", "1", 0);
     (void)JSConfigureSignalForGC(SIGPWR);
     heap_collector_prepare_process();
     wasm_engine_prepare_process();

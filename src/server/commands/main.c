@@ -15,6 +15,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/version.h"
+#include "codec/json/inspector_frame.h"
 #include "codec/json/json.h"
 #include "config/config.h"
 #include "etcd/managed/etcd_process.h"
@@ -267,6 +268,8 @@ static int run_offline(struct supervisor_options *options)
 static int run(const struct invocation *args)
 {
     struct supervisor_options options = {.flag = args->file, .argv0 = args->argv0};
+    if (args->local == NULL || str_eq(str_of(args->local), STR("offline")))
+        (void)unsetenv(INSPECTOR_FRAME_VARIABLE); /* only "dgate dev" has a debugger */
     if (str_eq(str_of(args->local), STR("offline")))
         return run_offline(&options);
     offline_mode_deny();

@@ -31,6 +31,7 @@
 #include "server/control/jobs.h"
 #include "server/jobs/cert_expiry.h"
 #include "server/jobs/listener_ports.h"
+#include "server/jobs/profiler.h"
 #include "server/jobs/schedule_state.h"
 #include "server/jobs/scheduler.h"
 #include "server/listener_guard.h"
@@ -171,6 +172,12 @@ static void retry_order(void *user, const struct model_ref *domain, acme_retry_f
     acme_retry(job_runner_find(c->jobs, &acme_job), domain, done, done_user);
 }
 
+static void record_profile(void *user, const struct admin_profile_request *request)
+{
+    const struct control *c = user;
+    profiler_record(job_runner_find(c->jobs, &profiler_job), request);
+}
+
 static void start_sso(void *user, struct str client, bool prompts, oidc_console_fn done,
                       void *done_user)
 {
@@ -278,6 +285,7 @@ static void open_admin_api(struct control *c)
         .expiring_certificates = expiring_certificates,
         .host_takeovers = config->kubernetes.enabled ? host_takeovers : NULL,
         .retry_order = retry_order,
+        .profile = record_profile,
         .client = c->client,
         .node = c->node,
         .journal = c->journal,

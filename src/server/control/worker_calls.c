@@ -38,6 +38,7 @@ static const struct route routes[] = {
     {ONLY(MESSAGES_CALL_QUOTA_FLUSH), .job = &quota_job},
     {ONLY(MESSAGES_CALL_RUN_RESULT), .job = &scheduler_job},
     {ONLY(MESSAGES_CALL_DNS_RESULT), .job = &acme_job},
+    {ONLY(MESSAGES_CALL_SAMPLES), .job = &profiler_job},
 };
 
 static const struct route *find_route(uint64_t op)

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/now.h"
+#include "base/paused_time.h"
 #include "base/time_units.h"
 #include "catalog/catalog_stage.h"
 #include "catalog/stored_module.h"
@@ -156,7 +157,7 @@ static uint64_t update_heartbeat(const struct catalog_loader *l)
 {
     const uint64_t now = now_mono_ns();
     if (atomic_load(&l->options.page->heartbeat_ns) != 0)
-        atomic_store(&l->options.page->heartbeat_ns, now);
+        atomic_store(&l->options.page->heartbeat_ns, now + paused_time_ns());
     return now;
 }
 

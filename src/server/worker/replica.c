@@ -327,6 +327,13 @@ static bool on_run(const struct replica *r, struct ipc_reader *in)
     return !in->bad;
 }
 
+static bool on_sample(const struct replica *r)
+{
+    if (r->options.on_sample != NULL)
+        r->options.on_sample(r->options.user);
+    return true;
+}
+
 static bool on_endpoints(const struct replica *r, struct ipc_reader *in)
 {
     const struct str ns = ipc_read_bytes(in);
@@ -361,6 +368,8 @@ static void on_message(void *user, uint8_t type, struct str payload)
         ok = on_certificate(r, &in);
     else if (type == MESSAGE_RUN)
         ok = on_run(r, &in);
+    else if (type == MESSAGE_SAMPLE)
+        ok = on_sample(r);
     else if (type == MESSAGE_ENDPOINTS)
         ok = on_endpoints(r, &in);
     else if (type == MESSAGE_SETTINGS)
@@ -396,7 +405,7 @@ static void connect_control(struct replica *r)
     buf_init(&b, 256);
     bool ok = ipc_write_u64(&b, MESSAGES_VERSION) && ipc_write_bytes(&b, str_of(l->token)) &&
               ipc_write_u64(&b, r->options.slot) && ipc_write_u64(&b, r->loaded ? r->applied : 0) &&
-              ipc_write_u64(&b, MESSAGE_SHARED_STATE) && ipc_write_u64(&b, STORE_FORMAT);
+              ipc_write_u64(&b, MESSAGE_SAMPLE) && ipc_write_u64(&b, STORE_FORMAT);
     if (ok)
         ipc_send(r->link, MESSAGE_HELLO, buf_str(&b));
     buf_finish(&b);

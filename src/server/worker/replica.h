@@ -31,6 +31,7 @@ struct replica_options {
     void (*on_https_hosts)(void *user, const struct model_strings *hosts);
     /* Called with the JSON of a MESSAGE_RUN; may be NULL. */
     void (*on_run)(void *user, struct str json);
+    void (*on_sample)(void *user); /* a MESSAGE_SAMPLE; may be NULL */
     void *user;
 };
 

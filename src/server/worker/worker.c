@@ -22,6 +22,7 @@
 #include "base/body_budget.h"
 #include "base/now.h"
 #include "base/offline.h"
+#include "base/paused_time.h"
 #include "base/time_units.h"
 #include "catalog/catalog.h"
 #include "codec/url.h"
@@ -46,6 +47,7 @@
 #include "proxy/downstream/cluster_rates.h"
 #include "proxy/pipeline/proxy.h"
 #include "pubsub/pubsub_hub.h"
+#include "script/debug/script_inspector.h"
 #include "server/offline/offline_link.h"
 #include "server/offline/offline_mode.h"
 #include "server/server_certs.h"
@@ -63,6 +65,7 @@
 #include "server/worker/worker_ports.h"
 #include "server/worker/worker_proxy.h"
 #include "server/worker/worker_pubsub.h"
+#include "server/worker/worker_samples.h"
 #include "server/worker/worker_scripts.h"
 #include "server/worker/worker_siblings.h"
 #include "server/worker/worker_tcp.h"
@@ -205,10 +208,10 @@ static void on_sleep(void *user, bool is_asleep)
     if (is_asleep) {
         publish_counters(w);
         timeout_move(&w->heartbeat, w->sleep_ms);
-        atomic_store(&w->page->heartbeat_ns, w->heartbeat.due_ms * NS_PER_MS);
+        atomic_store(&w->page->heartbeat_ns, w->heartbeat.due_ms * NS_PER_MS + paused_time_ns());
         return;
     }
-    atomic_store(&w->page->heartbeat_ns, loop_now_ns(w->loop));
+    atomic_store(&w->page->heartbeat_ns, loop_now_ns(w->loop) + paused_time_ns());
     note_stall(w);
     if (w->heartbeat.due_ms > loop_now_ms(w->loop) + HEARTBEAT_MS)
         timeout_set(&w->heartbeat, HEARTBEAT_MS);
@@ -226,7 +229,7 @@ static void on_heartbeat(struct timeout *t)
     timeout_set(&w->heartbeat, HEARTBEAT_MS);
     if (timeout_is_set(&w->recycle_timer))
         return;
-    atomic_store_explicit(&w->page->heartbeat_ns, now, memory_order_release);
+    atomic_store_explicit(&w->page->heartbeat_ns, now + paused_time_ns(), memory_order_release);
     if (w->stopping)
         return;
     const uint64_t sleep_ms = worker_siblings_watch(w, now);
@@ -312,7 +315,7 @@ static void on_loaded(void *user)
     struct worker *w = user;
     if (w->stopping)
         return;
-    atomic_store(&w->page->heartbeat_ns, now_mono_ns());
+    atomic_store(&w->page->heartbeat_ns, now_mono_ns() + paused_time_ns());
     scoreboard_require(w->page, atomic_load(&w->scoreboard->revision));
     note_stall(w);
     w->serving = true;
@@ -501,6 +504,7 @@ static void open_replica(struct worker *w)
         .on_certificate = on_certificate,
         .on_https_hosts = on_https_hosts,
         .on_run = on_run,
+        .on_sample = worker_samples_report,
         .user = w,
     };
     w->replica = replica_create(w->loop, &options);
@@ -522,6 +526,7 @@ static void finish(struct worker *w)
     malloc_trimmer_finish(&w->trimmer);
     timeout_finish(&w->recycle_timer);
     timeout_finish(&w->drain);
+    timeout_finish(&w->sampling);
     timeout_finish(&w->shutdown_delay);
     signals_stop(w->term);
     signals_stop(w->retire);
@@ -541,6 +546,7 @@ static void finish(struct worker *w)
     worker_geoip_finish(&w->geoip);
     cluster_rates_destroy(w->rates);
     catalog_destroy(w->catalog);
+    script_inspector_close();
     script_vm_destroy(w->vm);
     tcp_client_pool_destroy(w->sockets);
     pubsub_hub_destroy(w->pubsub);
@@ -604,6 +610,7 @@ int worker_run(struct launch *l, const struct launch_child *identity)
     open_http(&w);
     worker_pubsub_open(&w);
     worker_scripts_open(&w);
+    worker_samples_open(&w);
     worker_proxy_open(&w);
     worker_tcp_open(&w);
     open_listeners(&w);

@@ -62,6 +62,7 @@ struct worker {
     uint64_t turns;    /* of the loop, at the last heartbeat */
     uint64_t sleep_ms; /* until the next heartbeat, if the worker stays idle */
     struct malloc_trimmer trimmer;
+    struct timeout sampling; /* set while the profiler runs */
     struct timeout recycle_timer;
     struct timeout drain;
     struct timeout shutdown_delay;

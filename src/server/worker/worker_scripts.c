@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "base/now.h"
+#include "base/paused_time.h"
 #include "catalog/catalog.h"
 #include "common/script_setup.h"
 #include "config/keys/sizing.h"
@@ -17,6 +18,7 @@
 #include "node/node_segment.h"
 #include "node/node_token_rejections.h"
 #include "process/scoreboard.h"
+#include "script/debug/script_inspector.h"
 #include "script/host/host_bindings.h"
 #include "server/worker/replica.h"
 #include "server/worker/scheduled_runs.h"
@@ -29,6 +31,7 @@ static void script_log(void *user, const struct script_call_site *from,
     struct worker *w = user;
     node_token_rejections_note(w->node, from->ns, from->route, line->text);
     module_log_add(&w->lines, loop_now_ms(w->loop), from, line);
+    script_inspector_log(line);
 }
 
 static void script_running(void *user, const struct script_call_site *location)
@@ -52,7 +55,7 @@ static void script_progressed(void *user)
 {
     const struct worker *w = user;
     if (!timeout_is_set(&w->recycle_timer) && atomic_load(&w->page->heartbeat_ns) != 0)
-        atomic_store(&w->page->heartbeat_ns, now_mono_ns());
+        atomic_store(&w->page->heartbeat_ns, now_mono_ns() + paused_time_ns());
 }
 
 /* Each module function has its own series. The handle is cached with the function. */
@@ -238,4 +241,5 @@ void worker_scripts_open(struct worker *w)
                                .body_wait_ms = (uint64_t)w->launch->config->limits.body_wait_ms,
                                .fetch = &fetch};
     w->vm = script_vm_create(w->loop, &limits, &host, host_bindings_table());
+    script_inspector_open(w->vm);
 }

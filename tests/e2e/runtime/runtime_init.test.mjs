@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import test from 'node:test';
 import { BIN, temporaryDirectory } from '../lib/gateway.mjs';
 
-const FILES = ['.gitignore', 'dgate.yaml', 'hello.test.ts', 'hello.ts', 'package.json', 'tsconfig.json', 'types'];
+const FILES = ['.gitignore', '.vscode', 'dgate.yaml', 'hello.test.ts', 'hello.ts', 'package.json', 'tsconfig.json', 'types'];
 const TYPES = ['dgate.d.ts', 'imports.d.ts', 'test.d.ts', 'web.d.ts'];
 
 function withFolder(fn) {
@@ -23,7 +23,7 @@ test('a new folder passes test, check and tsc', () => withFolder((folder, runtim
     assert.deepEqual([made.status, made.stderr], [0, '']);
     const first = join(folder, 'first');
     assert.deepEqual(readdirSync(first).sort(), FILES);
-    assert.deepEqual(made.stdout.trim().split('\n').sort(), [...FILES.slice(0, -1), ...TYPES.map((name) => `types/${name}`)].map((name) => `first/${name}`));
+    assert.deepEqual(made.stdout.trim().split('\n').sort(), [...FILES.slice(0, -1).map((name) => name.replace('.vscode', '$&/launch.json')), ...TYPES.map((name) => `types/${name}`)].map((name) => `first/${name}`));
 
     const tested = runtime('test', 'first');
     assert.match(tested.stdout, /^ok 1 - hello > greets by name$/m);

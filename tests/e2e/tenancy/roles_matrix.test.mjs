@@ -81,6 +81,7 @@ const EXPECTED = {
     'GET /api/v1/certificates': { needs: 'account' },
     'GET /api/v1/route-status': { needs: 'account' },
     'GET /api/v1/route-status/{namespace}/{name}': { needs: 'viewer' },
+    'POST /api/v1/profile': { needs: 'viewer', query: `${IN_TEAM}&seconds=0`, status: 400 },
     'GET /api/v1/traces': { needs: 'anyEditor' },
     'POST /api/v1/traces': { needs: 'editor', query: IN_TEAM, body: { route: 'none' }, status: 404, inBody: true },
     'GET /api/v1/traces/{id}': { needs: 'anyEditor', status: 404 },

@@ -1,0 +1,26 @@
+/* Profile API: samples the modules of this node's workers. */
+#ifndef ADMIN_DIAGNOSE_ADMIN_PROFILE_H
+#define ADMIN_DIAGNOSE_ADMIN_PROFILE_H
+
+#include <jansson.h>
+
+#include "base/err.h"
+#include "base/str.h"
+
+struct admin_request;
+
+/* What the API asks of server/jobs/profiler.h. */
+struct admin_profile_request {
+    uint64_t duration_ms;
+    bool (*includes)(void *user, struct str ns); /* "": samples outside of any module */
+    bool (*is_canceled)(void *user);
+    /* Called once, possibly at once, with either a borrowed profile or an error. */
+    void (*done)(void *user, json_t *profile, const struct err *e);
+    void *user;
+};
+
+/* POST /api/v1/profile. */
+bool admin_profile_authorize(struct admin_request *rq);
+void admin_profile_record(struct admin_request *rq);
+
+#endif

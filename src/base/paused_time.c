@@ -1,0 +1,3 @@
+#include "base/paused_time.h"
+
+_Atomic uint64_t paused_time_total_ms;

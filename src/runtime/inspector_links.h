@@ -1,0 +1,25 @@
+/* Inspector links: the debugger's Unix sockets, which only processes of this user can use. Each worker
+ * has one for its JavaScript engine and one for notices. Standard input carries the notices of
+ * "dgate dev", and its end stops the loop. js/tool/inspect/host.ts lists the messages. */
+#ifndef RUNTIME_INSPECTOR_LINKS_H
+#define RUNTIME_INSPECTOR_LINKS_H
+
+#include "base/err.h"
+
+struct bare_script;
+struct bare_script_message;
+struct inspector_links;
+struct loop;
+
+/* Borrows script, which receives the messages. Returns NULL and fills e on failure. */
+struct inspector_links *inspector_links_create(struct loop *loop, const struct bare_script *script,
+                                               struct err *e);
+void inspector_links_destroy(struct inspector_links *all); /* accepts NULL */
+
+/* Returns the value for INSPECTOR_FRAME_VARIABLE. */
+struct str inspector_links_address(const struct inspector_links *all);
+
+/* Drops the message if its process is gone. */
+void inspector_links_send(struct inspector_links *all, const struct bare_script_message *m);
+
+#endif

@@ -1,0 +1,12 @@
+/* Worker samples: the worker's side of server/jobs/profiler.h. */
+#ifndef SERVER_WORKER_WORKER_SAMPLES_H
+#define SERVER_WORKER_WORKER_SAMPLES_H
+
+struct worker;
+
+void worker_samples_open(struct worker *w);
+
+/* Handles a MESSAGE_SAMPLE. user is the worker. */
+void worker_samples_report(void *user);
+
+#endif
