@@ -26,6 +26,7 @@ import type { Request as WebRequest } from "./web/request";
 import { headerLines, JSON_LINES, TEXT_LINES, type Response as WebResponse } from "./web/response";
 import type { Stream } from "./web/streams";
 import { webSockets } from "./websocket_hook";
+import { workersMode } from "./workers_hook";
 
 function setFields(fields: Fields, response: WebResponse): void {
     const lines = headerLines(response);
@@ -229,6 +230,8 @@ export class Context {
         // Nobody has read the body that a program got from the service.
         const isLeft = ReceivedBody.untouched(body)?.side === Side.Upstream && coding === upstream.headers.get("content-encoding");
         replaceFields(upstream.headers, response);
+        // A new body drops the upstream's Content-Encoding, unless a module has set it.
+        if (coding !== "" && workersMode()?.isEncoded(response) === true) upstream.headers.set("content-encoding", coding);
         upstream.statusCode = response.status;
         if (!isPassed && !isLeft) upstream.setBody(body ?? "");
     }

@@ -11,7 +11,7 @@ import { headerLines, Response } from "../web/response";
 declare function require(name: string): { STATUS_CODES: Record<number, string> };
 
 const NOT_ASCII = /[^\0-\x7f]/;
-const encoded = new WeakSet<object>(); // responses with encodeBody: "manual"
+const encoded = new WeakSet<object>(); // responses whose body has their Content-Encoding already
 
 // Returns undefined unless each character is a byte, and these are UTF-8.
 function fromUtf8(value: string): string | undefined {
@@ -39,6 +39,7 @@ const givenFacts = (from: { cf?: unknown } | undefined): unknown => (isRequest(f
 export const departures = {
     isHeaderValue: (text: string): boolean => /^[\t\x20-\x7e\x80-\uffff]*$/.test(text),
     isEmpty: (content: unknown): boolean => content === "" || (content instanceof Uint8Array && content.length === 0),
+    isEncoded: (response: Response): boolean => encoded.has(response),
     algorithmName: (name: string): string => name.replace(/^node-(?=ed25519$)/i, ""),
     statusText: (status: number): string | undefined => require("unenv/node/internal/http/constants").STATUS_CODES[status],
 
@@ -89,5 +90,6 @@ export function prepareResponse(response: Response, acceptEncoding: string): Res
     if (compresses) sent.headers.set("content-encoding", "gzip");
     else sent.headers.delete("content-encoding");
     if (!/accept-encoding/i.test(sent.headers.get("vary") ?? "")) sent.headers.append("vary", "Accept-Encoding");
+    encoded.add(sent);
     return sent;
 }

@@ -136,7 +136,8 @@ static json_t *describe_module(const struct model_resource *r, struct str name)
     json_t *handlers = json_object_get(compiled, "handlers");
     json_t *candidates = json_object_get(compiled, "guardExports");
     (void)name;
-    if (js == NULL)
+    /* A Worker runs before its assets, and one that precedes it is usually its library. */
+    if (js == NULL || r->module.is_worker)
         return json_integer(0);
     /* Without a list of handlers, only a run shows what the module is. */
     const bool is_program = handlers == NULL || json_text_has_name(handlers, STR("fetch"));

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "base/container.h"
-#include "codec/json/json.h"
 #include "script/jsc/jsvalue.h"
 
 static tool_script_host_fn current_host;

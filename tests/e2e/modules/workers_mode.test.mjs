@@ -1,7 +1,8 @@
 // The module fields workersMode and bindings. tests/e2e/migration/ compares Wrangler projects with Miniflare.
 import assert from 'node:assert/strict';
 import test, { after, before } from 'node:test';
-import { Gateway } from '../lib/gateway.mjs';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { Gateway, until, withUpstream } from '../lib/gateway.mjs';
 
 const gateway = new Gateway({ workers: 1 });
 before(() => gateway.start());
@@ -66,3 +67,23 @@ test('the target of a service binding is a library in the same namespace, and lo
     const get = await serve('loop', responding('env.SELF.fetch(q).then((r) => r.json(), String)'), { SELF: { service: 'loop' } });
     assert.match(await get(), /at most 32/);
 });
+
+test('a scheduled run calls listeners, with bindings', async () => {
+    await worker('clock', responding('"noon"'));
+    const bindings = { KV: { kv: 'runs' }, CLOCK: { service: 'clock' } };
+    await worker('job', 'addEventListener("scheduled", (e) => e.waitUntil(CLOCK.fetch("http://a/").then((r) => KV.put("last", r.body))));', bindings);
+    const get = await serve('runs', responding('env.KV.get("last", "json")'), { KV: bindings.KV });
+    assert.equal((await gateway.admin('POST', '/api/v1/module/job/run')).status, 202);
+    await until('the run has written', async () => await get() === 'noon');
+});
+
+const compressed = (req, res) => res.setHeader('content-encoding', 'gzip').end(gzipSync('page'));
+
+test("a new body for an upstream's compressed response is compressed again", () => withUpstream(compressed, async (url) => {
+    await gateway.put('service', { name: 'origin', urls: [url] });
+    await worker('edit', 'export default { async fetch(q) { const r = await fetch(q); return new Response(`${await r.text()}!`, r); } };');
+    await gateway.put('route', { ...routeOf('edit'), service: 'origin' });
+    const { headers, bytes } = await gateway.proxy('/edit', { headers: { 'accept-encoding': 'gzip' } });
+    assert.deepEqual([headers['content-encoding'], String(gunzipSync(bytes))], ['gzip', 'page!']);
+    assert.equal((await gateway.proxy('/edit')).text, 'page!');
+}));
