@@ -128,6 +128,12 @@ release-check: test-outages
 test-outages: deps-test release ## pair each outage with each operation, such as a full etcd with an upgrade
 	CELLS=. tools/test-e2e tests/e2e/server/outage_matrix.test.mjs
 
+.PHONY: test-docker
+release-check: test-docker
+test-docker: deps-test release ## test "dgate docker" on a private engine, and beside Traefik; FOLDER=DIR takes your Compose files (needs root and micromamba)
+	tests/docker/engine sh -ec 'node tests/docker/compose.test.mjs; node tests/docker/compare.mjs $(FOLDER)'
+	node tests/docker/scale.mjs
+
 .PHONY: test-import fuzz-import
 test-import: deps-interop release ## compare imports with nginx and Caddy; FOLDER=DIR takes your files (needs micromamba and namespaces)
 	tests/import/run $(FOLDER)

@@ -156,6 +156,7 @@ dgate_js_bundle(DGATE_JS_TOOL_OBJECTS tool_test tool/test/index.ts --format=cjs 
     --supported:async-await=false)
 dgate_js_bundle(DGATE_JS_TOOL_OBJECTS tool_import tool/import/main.ts ${script})
 dgate_js_bundle(DGATE_JS_TOOL_OBJECTS tool_wrangler tool/wrangler/main.ts ${script})
+dgate_js_bundle(DGATE_JS_TOOL_OBJECTS tool_docker tool/docker/main.ts ${script})
 dgate_js_bundle(DGATE_JS_TOOL_OBJECTS tool_plan tool/plan/main.ts --format=cjs --target=safari16.4 --external:dgate/*
     --supported:async-await=false)
 dgate_js_bundle(DGATE_JS_TOOL_OBJECTS tool_inspect tool/inspect/main.ts ${script})

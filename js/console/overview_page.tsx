@@ -43,6 +43,7 @@ function subjectOf(f: Finding): [string, string] {
     if (f.check === 'tls_handshakes_failing') return ['TLS handshakes', '#/failures/unmatched'];
     if (f.check.startsWith('certificate_') || f.job === 'acme') return [`Certificate of ${f.kind} ${f.name ?? ''}`, '#/certificates'];
     if (f.kind === 'cluster') return [(f.node ?? f.name) ? `Node ${f.node ?? f.name}` : 'Cluster', '#/cluster'];
+    if (f.kind === 'container') return [`Container ${f.name}`, '#/route'];
     if (kindOf(f.kind) && f.name) return [`${f.kind[0].toUpperCase()}${f.kind.slice(1)} ${f.name}`, linkTo(f.kind, f.namespace ?? '', f.name)];
     return ['Server', '#/stats'];
 }

@@ -1,14 +1,14 @@
-// The source of a resource: a Kubernetes object, or lines of the server's file.
+// The source of a resource: a Kubernetes object, a container, or lines of the server's file.
 import { createContext, type JSX } from 'preact';
 import { useContext } from 'preact/hooks';
 import type { Fields, FileSource } from './api.js';
 import type { Column } from './table.js';
 
-const PREFIX = 'kubernetes:';
+const PREFIX = /^(kubernetes:|docker:(?=Container\/))/;
 
 /** Returns "HTTPRoute shop/orders", or '' if the resource has no source object. */
 export const sourceOf = (resource: Fields): string =>
-    ((resource.tags ?? []) as string[]).find(tag => tag.startsWith(PREFIX))?.slice(PREFIX.length).replace('/', ' ') ?? '';
+    ((resource.tags ?? []) as string[]).find(tag => PREFIX.test(tag))?.replace(PREFIX, '').replace('/', ' ') ?? '';
 
 /** of is "HTTPRoute/shop/orders", or what sourceOf() returns. */
 export const SourceObject = ({ of }: { of?: string }): JSX.Element | null => (of ? <span class="tag" title="Source object">{of.replace(/^(\w+)\//, '$1 ')}</span> : null);

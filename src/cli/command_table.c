@@ -24,6 +24,7 @@
 #include "cli/dev/builtin_command.h"
 #include "cli/dev/dev_command.h"
 #include "cli/dev/schema_command.h"
+#include "cli/docker/docker_command.h"
 #include "cli/kong/import_command.h"
 #include "cli/local/check_command.h"
 #include "cli/local/local_dev_command.h"
@@ -84,7 +85,8 @@ static const struct command *const COMMON[] = {&apply_command,
                                                &schema_command,
                                                &builtin_command,
                                                &credential_command,
-                                               &hash_password_command};
+                                               &hash_password_command,
+                                               &docker_command};
 
 const struct command *command_table_at(size_t i)
 {

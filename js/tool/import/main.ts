@@ -1,5 +1,6 @@
-// "dgate import nginx|caddy", as an extension of the compiler process, which cannot read files. The first request has
+// "dgate import nginx|caddy|traefik", as an extension of the compiler process, which cannot read files. The first request has
 // the input. While the response has "needs", dgate-runtime sends the files that match those patterns.
+import { importTraefik } from "../traefik/import";
 import { readCaddy } from "./caddy/servers";
 import { type Found, Sources } from "./nginx/includes";
 import { readNginx } from "./nginx/servers";
@@ -8,7 +9,7 @@ import { writeGateway } from "./sites/gateway";
 import { printable } from "./template";
 
 export interface Input {
-    format: "nginx" | "caddy";
+    format: "nginx" | "caddy" | "traefik";
     path: string;
     /** The absolute path of the file's folder. */
     folder: string;
@@ -36,11 +37,12 @@ export class Import {
     #translate(files: Record<string, Found>): Result {
         const { format, path, text } = this.input;
         const report = new Report();
+        const result = (output: string): Result => ({ output, report: report.lines(), failures: report.failures });
+        if (format === "traefik") return result(importTraefik(path, JSON.parse(text), report));
         const main = format === "nginx" ? this.#sources.read(files) : undefined;
         if (this.#sources.needs.size > 0) return { needs: [...this.#sources.needs] };
         const gateway = main ? readNginx(main, this.#sources.folder, report) : readCaddy(path, text, report);
-        const output = writeGateway(gateway, path, report);
-        return { output, report: report.lines(), failures: report.failures };
+        return result(writeGateway(gateway, path, report));
     }
 }
 

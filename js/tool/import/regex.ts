@@ -30,7 +30,7 @@ export function literalOf(token: string): string | undefined {
     return /^[^\\^$.*+?()[|]$/u.test(token) ? token : undefined;
 }
 
-function hasAlternatives(tokens: string[]): boolean {
+export function hasAlternatives(tokens: string[]): boolean {
     let depth = 0;
     for (const token of tokens) {
         if (token[0] === "(") depth++;

@@ -7,6 +7,7 @@
 #include "admin/admin_job.h"
 #include "admin/diagnose/admin_certificates.h"
 #include "admin/diagnose/config_checks.h"
+#include "admin/diagnose/docker_checks.h"
 #include "admin/diagnose/endpoint_probe.h"
 #include "admin/diagnose/findings.h"
 #include "admin/diagnose/gap_checks.h"
@@ -156,11 +157,16 @@ static void adapt_to_source(json_t *finding)
         {"route_open", "unless it is public, guard it with a Policy"},
     };
     const struct str check = json_text_member(finding, "check");
-    if (json_object_get(finding, "sourceObject") == NULL)
+    const struct str source = json_text_member(finding, "sourceObject");
+    if (source.len == 0)
         return;
+    const char *docker_hint =
+        str_starts(source, STR("Container/")) ? "check the container and its labels" : NULL;
     for (size_t i = 0; i < ARRAY_LEN(hints); i++) {
-        if (str_eq(check, str_of(hints[i][0])))
-            (void)json_object_set_new(finding, "hint", json_string(hints[i][1]));
+        if (str_eq(check, str_of(hints[i][0]))) {
+            (void)json_object_set_new(finding, "hint",
+                                      json_string(docker_hint != NULL ? docker_hint : hints[i][1]));
+        }
     }
     if (str_eq(check, STR("route_open")) ||
         str_ends(json_text_member(finding, "message"), STR("(guard gap path_bypass)")))
@@ -203,6 +209,7 @@ static void reply(struct admin_request *rq, const struct admin_node_call_result 
         check_listeners(o, &f);
     }
     check_expiry(o, args, &f);
+    docker_checks_run(rq, args, &f);
     if (!checks_configuration || check_configuration(rq, args, &f)) {
         source_objects_add(o->store, f.items);
         for (size_t i = 0; i < json_array_size(f.items); i++)

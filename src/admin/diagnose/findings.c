@@ -122,14 +122,15 @@ static int gravest_first(const json_t *a, const json_t *b)
 }
 
 /* The three states of a route's health count as one check. A subject can have several failed jobs,
- * gaps or takeovers. */
+ * gaps, takeovers or routers. */
 static void format_identity(const json_t *finding, char out[MESSAGE_SIZE])
 {
     size_t check = check_of(finding);
     if (check == FINDINGS_ROUTE_REJECTING || check == FINDINGS_ROUTE_DEGRADED)
         check = FINDINGS_ROUTE_FAILING;
     const bool has_several = check == FINDINGS_JOB_FAILED || check == FINDINGS_GUARD_GAP ||
-                             check == FINDINGS_HOST_TAKEOVER;
+                             check == FINDINGS_HOST_TAKEOVER ||
+                             check == FINDINGS_CONTAINER_NOT_ROUTED;
     (void)snprintf(out, MESSAGE_SIZE, "%zu\n%.*s\n%.*s\n%.*s\n%.*s", check,
                    STR_ARG(json_text_member(finding, "kind")),
                    STR_ARG(json_text_member(finding, "namespace")),

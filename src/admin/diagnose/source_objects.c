@@ -3,7 +3,8 @@
 #include "admin/admin_lookup.h"
 #include "codec/json/json.h"
 
-#define TAG_PREFIX "kubernetes:"
+#define KUBERNETES_TAG STR("kubernetes:")
+#define DOCKER_TAG     STR("docker:Container/")
 
 static bool read_ref(const json_t *item, struct model_ref *ref)
 {
@@ -21,16 +22,16 @@ static void add(struct store_read *read, json_t *item)
     struct model_ref ref;
     struct str value = {0};
     if (!read_ref(item, &ref) || !admin_lookup_find(read, &ref, &value) ||
-        !str_contains(value, STR(TAG_PREFIX)))
+        !(str_contains(value, KUBERNETES_TAG) || str_contains(value, DOCKER_TAG)))
         return;
     struct model_resource *r = admin_lookup_decode(ref.kind, value);
     json_t *fields = r != NULL ? model_encode(r, MODEL_TO_STORE) : NULL;
     const json_t *tags = json_object_get(fields, "tags");
     for (size_t i = 0; i < json_array_size(tags); i++) {
         const struct str tag = json_text_str(json_array_get(tags, i));
-        if (str_starts(tag, STR(TAG_PREFIX))) {
+        if (str_starts(tag, KUBERNETES_TAG) || str_starts(tag, DOCKER_TAG)) {
             (void)json_object_set_new(item, "sourceObject",
-                                      json_text_string(str_skip(tag, strlen(TAG_PREFIX))));
+                                      json_text_string(str_skip(tag, strcspn(tag.p, ":") + 1)));
         }
     }
     json_decref(fields);

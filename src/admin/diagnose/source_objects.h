@@ -1,4 +1,4 @@
-/* Source objects: names the Kubernetes object that a diagnosed resource was made from. */
+/* Source objects: names the Kubernetes object or the container behind a diagnosed resource. */
 #ifndef ADMIN_DIAGNOSE_SOURCE_OBJECTS_H
 #define ADMIN_DIAGNOSE_SOURCE_OBJECTS_H
 

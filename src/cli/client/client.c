@@ -214,7 +214,7 @@ static enum exit_status perform(struct client *c, const struct client_request *r
     curl_slist_free_all(headers);
     (void)curl_easy_getinfo(c->easy, CURLINFO_RESPONSE_CODE, &ret->status);
     if (code != CURLE_OK)
-        return fail(c, code, url);
+        return r->is_quiet ? EXIT_STATUS_UNREACHABLE : fail(c, code, url);
     if (c->verbose)
         log_request(c, r->method, url, ret->status);
     const char *location = NULL;
@@ -273,6 +273,11 @@ enum exit_status client_send(struct client *c, const struct client_request *r,
     response.challenge = read_header(c->easy, "WWW-Authenticate");
     *ret = response;
     return EXIT_STATUS_OK;
+}
+
+const char *client_error(const struct client *c)
+{
+    return c->error;
 }
 
 enum exit_status client_begin(struct client *c, const struct client_request *r, client_body_fn body,

@@ -24,6 +24,7 @@ struct client_request {
     const char *if_match;   /* ETag for If-Match, or NULL */
     const char *last_event; /* value of Last-Event-ID, or NULL */
     bool dry_run;           /* api_call_resource() only: validates the change */
+    bool is_quiet;          /* a missing response is not reported; see client_error() */
     unsigned expected_s;    /* expected duration; no progress is shown during it */
 };
 
@@ -41,6 +42,9 @@ void client_response_finish(struct client_response *a);
  * error, leaves *ret unchanged, and returns a status other than EXIT_STATUS_OK. */
 enum exit_status client_send(struct client *c, const struct client_request *r,
                              struct client_response *ret);
+
+/* Returns why the last request got no response. */
+const char *client_error(const struct client *c);
 
 /* Streaming responses (event_stream.c): client_begin() prepares a GET that the caller performs with
  * curl; on_body is a curl write callback. client_fail() reports a transfer error. The caller must

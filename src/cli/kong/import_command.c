@@ -77,8 +77,8 @@ static const struct usage_option OPTIONS[] = {
 
 static const struct usage USAGE = {
     .program = "dgate-cli import",
-    .synopsis = "[OPTION]... [nginx|caddy] FILE",
-    .summary = "convert an OpenAPI, Kong, nginx or Caddy file",
+    .synopsis = "[OPTION]... [nginx|caddy|traefik] FILE",
+    .summary = "convert an OpenAPI, Kong, nginx, Caddy or Traefik file",
     .text = "Reads OpenAPI 3.0 and 3.1, and Kong's declarative formats 1.1 to 3.0, in YAML or "
             "JSON; use - for standard input. Anything that cannot be translated is listed on "
             "standard error, and the exit status is 1. Routes that would lose a guard respond with "
@@ -86,7 +86,8 @@ static const struct usage USAGE = {
             "apply. For Kubernetes manifests, it reports what their Ingresses and the "
             "ConfigMap of ingress-nginx would lose. With nginx or caddy, it prints a file with "
             "sites for dgate run. FILE is then an nginx configuration, the output of nginx -T, a "
-            "Caddyfile or Caddy's JSON.",
+            "Caddyfile or Caddy's JSON. With traefik, it prints the server's file for dgate "
+            "docker, from a Compose file or traefik.yml.",
     .options = OPTIONS,
     .option_count = ARRAY_LEN(OPTIONS),
 };
@@ -244,7 +245,8 @@ static enum exit_status import(const struct global_options *g, const struct requ
 static bool names_web_server(const struct arguments *a)
 {
     return a->operands.n > 1 &&
-           (strcmp(a->operands.v[0], "nginx") == 0 || strcmp(a->operands.v[0], "caddy") == 0);
+           (strcmp(a->operands.v[0], "nginx") == 0 || strcmp(a->operands.v[0], "caddy") == 0 ||
+            strcmp(a->operands.v[0], "traefik") == 0);
 }
 
 /* dgate-runtime has these importers. */
@@ -334,7 +336,7 @@ static enum exit_status run(struct global_options *g, char **args)
     if (status == EXIT_STATUS_OK && !help_shown) {
         r.path = a.operands.n == operands ? a.operands.v[operands - 1] : NULL;
         if (r.path == NULL)
-            status = diag_usage("missing file; usage: dgate-cli import [nginx|caddy] FILE");
+            status = diag_usage("missing file; usage: dgate-cli import [nginx|caddy|traefik] FILE");
         else
             status = operands == 2 ? import_sites(g, &r, a.operands.v[0]) : import(g, &r);
     }

@@ -80,7 +80,11 @@ enum exit_status sibling_run(const char *program, const char **args)
 
 enum exit_status sibling_run_with(const char *program, const char **args, int input, int output)
 {
-    int status = -1;
+    return sibling_wait(program, sibling_start(program, args, input, output));
+}
+
+pid_t sibling_start(const char *program, const char **args, int input, int output)
+{
     (void)fflush(stdout);
     const pid_t child = fork();
     if (child == 0) {
@@ -90,6 +94,12 @@ enum exit_status sibling_run_with(const char *program, const char **args, int in
     }
     if (child < 0)
         diag_error("cannot start %s", program);
+    return child;
+}
+
+enum exit_status sibling_wait(const char *program, pid_t child)
+{
+    int status = -1;
     while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)
         continue;
     if (child > 0 && WIFSIGNALED(status))

@@ -2,6 +2,8 @@
 #ifndef CLI_TERM_SIBLING_H
 #define CLI_TERM_SIBLING_H
 
+#include <sys/types.h>
+
 #include "cli/term/exit_status.h"
 
 #define SIBLING_SERVER  "dgate-server"
@@ -16,5 +18,9 @@ enum exit_status sibling_run(const char *program, const char **args);
 
 /* The same with other descriptors as its standard input and output. */
 enum exit_status sibling_run_with(const char *program, const char **args, int input, int output);
+
+/* Its two halves. The first returns -1 after it has reported a failure. */
+pid_t sibling_start(const char *program, const char **args, int input, int output);
+enum exit_status sibling_wait(const char *program, pid_t child);
 
 #endif

@@ -20,7 +20,10 @@
 #include "runtime/inspector_tool.h"
 #include "runtime/plan_tool.h"
 #include "runtime/trial_load.h"
+#include "script/compiler/piped_script.h"
 #include "script/jsc/jsc_library.h"
+
+extern const char js_tool_docker[]; /* NUL-terminated: embedded by cmake/javascript.cmake */
 
 static const struct usage_option OPTIONS[] = {
     {"--version", "-v", NULL, "print the version and exit"},
@@ -90,6 +93,8 @@ int main(int argc, char **argv)
         return site_import_run(argv[2], argv[3]);
     if (strcmp(argv[1], "--wrangler") == 0) /* for dgate-cli */
         return wrangler_translation_run();
+    if (strcmp(argv[1], "--docker") == 0) /* for dgate docker */
+        return piped_script_run(js_tool_docker);
     struct err e = {0};
     if (strcmp(argv[1], "init") != 0 && !jsc_library_runs_modules(&e)) {
         (void)fprintf(stderr, "dgate-runtime: %s\n", e.msg);

@@ -11,6 +11,7 @@
 #include "base/arguments.h"
 #include "base/program_name.h"
 #include "codec/json/json.h"
+#include "codec/json/yaml.h"
 #include "config/file_text.h"
 #include "runtime/caddy_adapt.h"
 #include "runtime/compiler_client.h"
@@ -86,12 +87,25 @@ static json_t *files_request(struct import *im, const json_t *patterns)
     return json_pack("{s:o}", "files", files);
 }
 
+static bool yaml_to_json(struct import *im, const char *path, struct buf *text)
+{
+    struct err e = {0};
+    json_t *value = yaml_parse(buf_str(text), NULL, NULL, NULL, &e);
+    buf_clear(text);
+    const bool is_converted = value != NULL && json_text_write(text, value);
+    if (!is_converted)
+        (void)err_set(&im->error, ERR_INVALID, "%s: %s", path, value != NULL ? "too large" : e.msg);
+    json_decref(value);
+    return is_converted;
+}
+
 static json_t *input_request(struct import *im, const char *format, const char *path)
 {
     struct buf text;
     json_t *request = NULL;
     buf_init(&text, INPUT_MAX);
     if (read_file(im, path, &text) &&
+        (strcmp(format, "traefik") != 0 || yaml_to_json(im, path, &text)) &&
         (strcmp(format, "caddy") != 0 || caddy_adapt(path, &text, &im->error) == ERR_OK)) {
         char *given = file_text_directory(path);
         char *folder = realpath(given[0] != '\0' ? given : ".", NULL);

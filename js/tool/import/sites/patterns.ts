@@ -68,14 +68,15 @@ function regexPattern(tests: PathTest[], captured: Map<string, PathTest>): Patte
     return { text, kind: "regex", tests, parameter: ({ of, group }) => String(offsets.get(keyOf(of))! + group) };
 }
 
-function patternOf(rule: Rule, earlier: Pattern[]): Pattern {
+/** With isRanked, the pattern is always an expression, so that only the route's order counts. */
+export function patternOf(rule: Rule, earlier: Pattern[], isRanked = false): Pattern {
     const captures = rule.branches.flatMap((branch) => capturesOf(branch.handling));
     const captured = new Map(captures.map((capture) => [keyOf(capture.of), capture.of]));
     const tests = essential(rule.path, captured);
     const rivals = earlier.filter((pattern) => mayOverlap(pattern.tests, tests));
     const prefixes = rivals.filter((pattern) => pattern.kind === "prefix");
     const overtakes = tests[0].kind === "exact" ? rivals.length > 0 : prefixes.some((prefix) => implies(tests, prefix.tests));
-    if (tests.length === 1 && isPlain(tests[0]) && !overtakes) return plainPattern(tests[0]);
+    if (tests.length === 1 && isPlain(tests[0]) && !overtakes && !isRanked) return plainPattern(tests[0]);
     return regexPattern(essential([...prefixes.map((prefix) => not(prefix.tests[0])), ...tests], captured), captured);
 }
 

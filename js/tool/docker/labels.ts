@@ -1,0 +1,163 @@
+// What the labels of containers declare: routers with their replicas, and middlewares.
+import { groupBy } from "../import/model";
+import { check } from "../import/values";
+import type { Lookup } from "../traefik/middlewares";
+import { isTrue, Options } from "../traefik/options";
+import type { Container } from "./engine";
+import type { Problem } from "./status";
+
+/** A router of Traefik, or one address of a site. */
+export interface Declaration {
+    name: string;
+    isSite: boolean;
+    options: Options;
+    /** The options of its service. */
+    service: Options;
+    network?: string;
+    problem?: string;
+}
+
+export interface Declared extends Declaration {
+    /** The container whose labels count. */
+    owner: Container;
+    replicas: Container[];
+}
+
+interface Labels {
+    /** By a key that replicas share. */
+    routers: Map<string, Declaration>;
+    middlewares: Map<string, Options>;
+    problems: string[];
+}
+
+const KNOWN = /^(enable|docker\.network|http\.(routers|services|middlewares)\.[^.]+\..+)$/i;
+const parsed = new WeakMap<Container, Labels>();
+
+function serviceOf(
+    router: Options,
+    services: Map<string, Options>,
+    container: Container,
+): Pick<Declaration, "service" | "problem"> {
+    const name = router
+        .get("service")
+        ?.toLowerCase()
+        .replace(/@docker$/, "");
+    const implicit = [container.service, container.project]
+        .filter(Boolean)
+        .join("-")
+        .toLowerCase()
+        .replace(/[^a-z\d]+/g, "-");
+    const failed = (problem: string): ReturnType<typeof serviceOf> => ({ service: new Options(), problem });
+    if (services.size === 0 && (name ?? implicit) === implicit) return { service: new Options() };
+    if (name === undefined && services.size > 1)
+        return failed("the container has several services: name one in the router's service");
+    const service = name === undefined ? [...services.values()][0] : services.get(name);
+    return service ? { service } : failed(`the service ${name} is not defined by this container's labels`);
+}
+
+function traefikRouters(labels: Options, container: Container): Declaration[] {
+    const services = labels.below("http.services").sections();
+    // It may be a misspelled guard.
+    const unknown = labels.entries.find(([key]) => !KNOWN.test(key) && !/^(tcp|udp)\./i.test(key));
+    return [...labels.below("http.routers").sections()].map(([name, options]) => ({
+        name,
+        isSite: false,
+        options,
+        network: labels.get("docker.network"),
+        ...serviceOf(options, services, container),
+        ...(unknown && { problem: `the label traefik.${unknown[0]} is not supported` }),
+    }));
+}
+
+function readLabels(container: Container): Labels {
+    const all = new Options(container.labels);
+    const [site, enable] = [all.below("dgate"), all.get("traefik.enable")];
+    const traefik = isTrue(enable) ? all.below("traefik") : new Options();
+    const sites = site
+        .list("site")
+        .map((address) => ({ name: address.toLowerCase(), isSite: true, options: site, service: new Options() }));
+    const routers: Declaration[] = [...traefikRouters(traefik, container), ...sites];
+    const middlewares = traefik.below("http.middlewares").sections();
+    const lacksSite = !site.isEmpty && sites.length === 0 && "its dgate labels need dgate.site";
+    if (lacksSite) for (const router of routers) router.problem = lacksSite;
+    const problems = [
+        lacksSite,
+        enable === undefined && !all.below("traefik").isEmpty && "its traefik labels need traefik.enable=true",
+        (traefik.enables("tcp") || traefik.enables("udp")) && "TCP and UDP routers are not supported",
+        isTrue(enable) && routers.length + middlewares.size === 0 && "it has no label traefik.http.routers.NAME.rule",
+    ];
+    const keyOf = ({ name, options, service, network, problem }: Declaration): string =>
+        [container.project, name, options.identity, service.identity, network, problem].join("\0");
+    return {
+        routers: new Map(routers.map((router) => [keyOf(router), router])),
+        middlewares,
+        problems: problems.flatMap((text) => text || []),
+    };
+}
+
+function labelsOf(container: Container): Labels {
+    if (!parsed.has(container)) parsed.set(container, readLabels(container));
+    return parsed.get(container)!;
+}
+
+export function workloadOf({ project, service }: Container): string {
+    return `${project}/${service}`;
+}
+
+/** The containers are sorted by age. */
+function newestReady(containers: Container[]): Container {
+    return containers.findLast(({ state }) => state === "ready") ?? containers.at(-1)!;
+}
+
+export class Declarations {
+    /** The oldest first. */
+    readonly routers: Declared[];
+    readonly problems: Problem[];
+    readonly #definers: Map<string, { name: string; container: Container }[]>;
+    readonly #ofFile: Map<string, Options>;
+
+    /** flags are the tags of the namespace, whose middlewares have the suffix @file. */
+    constructor(containers: Container[], flags: Options) {
+        const leaders = new Set([...groupBy(containers, workloadOf).values()].map(newestReady));
+        const uses = containers.flatMap((container) =>
+            [...labelsOf(container).routers.keys()].map((key) => ({ key, container })),
+        );
+        this.routers = [...groupBy(uses, ({ key }) => key)].flatMap(([key, same]) => {
+            const replicas = same.map(({ container }) => container);
+            const owner: Container | undefined = newestReady(replicas.filter((container) => leaders.has(container)));
+            return owner ? [{ ...labelsOf(owner).routers.get(key)!, owner, replicas }] : [];
+        });
+        const ready = [...leaders].filter(({ state }) => state === "ready");
+        this.problems = ready.flatMap((container) =>
+            labelsOf(container).problems.map((message) => ({ container: container.name, message })),
+        );
+        const definitions = [...leaders].flatMap((container) =>
+            [...labelsOf(container).middlewares.keys()].map((name) => ({ name, container })),
+        );
+        this.#definers = groupBy(definitions, ({ name }) => name);
+        this.#ofFile = flags.below("http.middlewares").sections();
+    }
+
+    readonly #fileLookup: Lookup = (name) => this.lookup()(name.includes("@") ? name : `${name}@file`);
+
+    /** The nearest definition counts: in the container, in its project, or anywhere. An entry point has no container. */
+    lookup(from?: Container): Lookup {
+        return (reference) => {
+            const [name, provider = "docker"] = reference.toLowerCase().split("@");
+            if (provider === "file") {
+                check(this.#ofFile.has(name), `the namespace has no tag traefik.http.middlewares.${name}.*`);
+                return { options: this.#ofFile.get(name)!, lookup: this.#fileLookup };
+            }
+            check(provider === "docker" && this.#definers.has(name), "no enabled container defines it");
+            const own = from && labelsOf(from).middlewares.get(name);
+            if (own) return { options: own, lookup: this.lookup(from) };
+            const all = this.#definers.get(name)!.map(({ container }) => container);
+            const near = all.filter(({ project }) => project === from?.project);
+            const [first, ...others] = near.length > 0 ? near : all;
+            const options = labelsOf(first).middlewares.get(name)!;
+            const rival = others.find((other) => labelsOf(other).middlewares.get(name)!.identity !== options.identity);
+            check(rival === undefined, `the containers ${first.name} and ${rival?.name} define it differently`);
+            return { options, lookup: this.lookup(from && first) };
+        };
+    }
+}

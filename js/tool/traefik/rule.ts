@@ -1,0 +1,160 @@
+// Router rules of Traefik 2 and 3. An unsupported matcher counts as true, so that the closed router covers its requests.
+import { encodePath, literal, not, type PathTest, search } from "../import/paths";
+import { escapeRegex, readRegex, wholeMatch } from "../import/regex";
+import { attempt, Untranslatable } from "../import/report";
+import { check, isHost } from "../import/values";
+
+/** All of these hold. */
+export interface Match {
+    /** A name, or for a site also *.suffix. */
+    host?: string;
+    /** Expressions that match at the start of the host. */
+    hostTests: string[];
+    path: PathTest[];
+}
+
+export interface Matches {
+    alternatives: Match[];
+    problem?: string;
+}
+
+export const ANY: Match = { hostTests: [], path: [] };
+const TOKEN = /`[^`]*`|"(?:\\.|[^"\\])*"|&&|\|\||\w+|\S/g;
+const PLACEHOLDER = /\{[a-z_][\w-]*(?::((?:[^{}]|\{[^{}]*\})*))?\}/i;
+const ALTERNATIVES_MAX = 256;
+const DEPTH_MAX = 32;
+
+/** Traefik 2 writes {name:expression}. */
+function fromTemplate(text: string, segment: string): string {
+    const parts = text.split(PLACEHOLDER);
+    return parts.map((part, i) => (i % 2 === 0 ? escapeRegex(part) : `(?:${part ?? segment})`)).join("");
+}
+
+function hostExpression(source: string, isNegated: boolean): Match {
+    return { ...ANY, hostTests: [`(?${isNegated ? "!" : "="}${wholeMatch(readRegex(source, true).source, false)}$)`] };
+}
+
+function hostMatch(value: string, isNegated: boolean): Match {
+    const host = value.toLowerCase().replace(/\.$/, "");
+    check(isHost(host.replace(/^\*\./, "")), `"${value}" is not a host name`);
+    if (!isNegated && host[0] !== "*") return { ...ANY, host };
+    return hostExpression(`^${escapeRegex(host).replace("\\*", "[^.]+")}$`, isNegated);
+}
+
+function pathTest(kind: "exact" | "prefix", value: string): PathTest {
+    check(value.startsWith("/"), `the path "${value}" must start with /`);
+    if (!PLACEHOLDER.test(value)) return literal(kind, encodePath(value));
+    return search(`^${fromTemplate(value, "[^/]+")}${kind === "exact" ? "$" : ""}`, false, true).test;
+}
+
+function matcher(name: string, value: string, isNegated: boolean): Match {
+    const onPath = (test: PathTest): Match => ({ ...ANY, path: [isNegated ? not(test) : test] });
+    switch (name.toLowerCase()) {
+        case "host":
+        case "hostheader":
+            return hostMatch(value, isNegated);
+        case "hostregexp":
+            return hostExpression(PLACEHOLDER.test(value) ? `^${fromTemplate(value, "[^.]+")}$` : value, isNegated);
+        case "path":
+            return onPath(pathTest("exact", value));
+        case "pathprefix":
+            return onPath(pathTest("prefix", value));
+        case "pathregexp":
+            return onPath(search(value, false, true).test);
+        default:
+            throw new Untranslatable(
+                `the matcher ${name} is not supported; allowed: Host, HostRegexp, Path, PathPrefix, PathRegexp`,
+            );
+    }
+}
+
+function intersection(a: Match, b: Match): Match[] {
+    if (a.host !== undefined && b.host !== undefined && a.host !== b.host) return [];
+    return [{ host: a.host ?? b.host, hostTests: [...a.hostTests, ...b.hostTests], path: [...a.path, ...b.path] }];
+}
+
+function combine(operands: Match[][], needsAll: boolean): Match[] {
+    return operands.reduce((left, right) => {
+        const result = needsAll ? left.flatMap((a) => right.flatMap((b) => intersection(a, b))) : [...left, ...right];
+        check(result.length <= ALTERNATIVES_MAX, `the rule has over ${ALTERNATIVES_MAX} alternatives`);
+        return result;
+    });
+}
+
+class Parser {
+    problem?: string;
+    #next = 0;
+
+    constructor(readonly tokens: string[]) {}
+
+    #take(token: string | undefined): boolean {
+        const isNext = this.tokens[this.#next] === token;
+        if (isNext) this.#next++;
+        return isNext;
+    }
+
+    #expect(token: string | undefined): void {
+        check(this.#take(token), `the rule needs ${token ?? "&& or ||"} before ${this.tokens[this.#next] ?? "its end"}`);
+    }
+
+    #separated(separator: string, read: () => Match[]): Match[][] {
+        const operands = [read()];
+        while (this.#take(separator)) operands.push(read());
+        return operands;
+    }
+
+    #argument(name: string, isNegated: boolean): Match[] {
+        const text = this.tokens[this.#next++] ?? "";
+        check(/^(`.*`|"([^\\]|\\[\\"])*")$/s.test(text), `the value of ${name} must be in backticks`);
+        const value = text[0] === "`" ? text.slice(1, -1) : text.slice(1, -1).replace(/\\(.)/g, "$1");
+        const match = attempt(() => matcher(name, value, isNegated));
+        if (!(match instanceof Untranslatable)) return [match];
+        this.problem ??= match.reason;
+        // An invalid host, as from an unset variable, must not close every other one.
+        return /^host/i.test(name) && !isNegated ? [] : [ANY];
+    }
+
+    #operand(isNegated: boolean, depth: number): Match[] {
+        check(depth < DEPTH_MAX, `the rule has over ${DEPTH_MAX} levels`);
+        if (this.#take("!")) return this.#operand(!isNegated, depth + 1);
+        const name = this.tokens[this.#next] === "(" ? undefined : this.tokens[this.#next++];
+        this.#expect("(");
+        const matches =
+            name === undefined
+                ? this.#expression(isNegated, depth + 1)
+                : combine(
+                      this.#separated(",", () => this.#argument(name, isNegated)),
+                      isNegated,
+                  );
+        this.#expect(")");
+        return matches;
+    }
+
+    #expression(isNegated: boolean, depth: number): Match[] {
+        const term = (): Match[] =>
+            combine(
+                this.#separated("&&", () => this.#operand(isNegated, depth)),
+                !isNegated,
+            );
+        return combine(this.#separated("||", term), isNegated);
+    }
+
+    rule(): Matches {
+        const alternatives = this.#expression(false, 0);
+        this.#expect(undefined);
+        return { alternatives, problem: this.problem };
+    }
+}
+
+/** A malformed rule matches all requests to the hosts that it names. */
+export function readRule(rule: string): Matches {
+    const matches = attempt(() => new Parser(rule.match(TOKEN) ?? []).rule());
+    if (!(matches instanceof Untranslatable)) return matches;
+    const hosts = [...rule.toLowerCase().matchAll(/host\(\W?([\w.-]+)/g)].map(([, host]) => host).filter(isHost);
+    return { alternatives: hosts.slice(0, ALTERNATIVES_MAX).map((host) => ({ ...ANY, host })), problem: matches.reason };
+}
+
+export function acceptsHost({ host, hostTests }: Match, name: string): boolean {
+    const isNamed = host === undefined || host === name || (host[0] === "*" && name.endsWith(host.slice(1)));
+    return isNamed && (hostTests.length === 0 || name.includes("*") || new RegExp(`^${hostTests.join("")}`, "i").test(name));
+}

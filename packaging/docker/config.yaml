@@ -1,0 +1,8 @@
+storage: { dir: /var/lib/dgate/data }
+proxy: { port: 80, tls: { port: 443 } }
+admin:
+  host: 0.0.0.0
+  auth_method: key
+  key_auth: { keys: ["${ADMIN_KEY}"] }
+namespaces:
+  - name: docker

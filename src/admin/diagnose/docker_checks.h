@@ -1,0 +1,13 @@
+/* Docker checks: reports the status document of each "dgate docker" (js/tool/docker/status.ts). The
+ * last use of its token is its heartbeat. */
+#ifndef ADMIN_DIAGNOSE_DOCKER_CHECKS_H
+#define ADMIN_DIAGNOSE_DOCKER_CHECKS_H
+
+#include "admin/diagnose/findings.h"
+
+struct admin_request;
+
+/* args are those of node_gather_args(). */
+void docker_checks_run(const struct admin_request *rq, const json_t *args, struct findings *f);
+
+#endif

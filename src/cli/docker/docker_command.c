@@ -1,0 +1,128 @@
+#include "cli/docker/docker_command.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "cli/client/credentials.h"
+#include "cli/docker/docker_calls.h"
+#include "cli/docker/docker_client.h"
+#include "cli/term/diag.h"
+#include "cli/term/sibling.h"
+#include "codec/json/json.h"
+
+enum { RESULT_MAX = 256 << 20 };
+
+static const struct usage USAGE = {
+    .program = "dgate-cli docker",
+    .synopsis = "[OPTION]...",
+    .summary = "route to Docker containers by their labels",
+    .text = "Watches the engine in $DOCKER_HOST, by default unix:///var/run/docker.sock, and keeps "
+            "the routes of its containers in one namespace, by default docker. Containers opt in "
+            "with the label dgate.site or traefik.enable. It needs an editor's token, or a global "
+            "admin's credentials to issue one, and runs until it is stopped.",
+};
+
+/* Each change is atomic, so there is nothing to finish. As PID 1, the process needs a handler. */
+static void on_stop(int number)
+{
+    (void)number;
+    _exit(EXIT_STATUS_OK);
+}
+
+static bool respond(struct docker_calls *c, struct str line, int fd)
+{
+    struct buf text;
+    json_t *call = json_text_parse(line, NULL);
+    json_t *result = docker_calls_execute(c, call);
+    buf_init(&text, RESULT_MAX);
+    const bool is_sent = json_text_write(&text, result) && dprintf(fd, "%s\n", buf_cstr(&text)) > 0;
+    buf_finish(&text);
+    json_decref(result);
+    json_decref(call);
+    return is_sent;
+}
+
+/* Returns only after a failure. */
+static void serve(struct docker_calls *c)
+{
+    const char *args[] = {NULL, "--docker", NULL};
+    int ends[2];
+    char *line = NULL;
+    size_t size = 0;
+    ssize_t len = 0;
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
+        diag_error("cannot start %s: %s", SIBLING_RUNTIME, strerror(errno));
+        return;
+    }
+    const pid_t child = sibling_start(SIBLING_RUNTIME, args, ends[1], ends[1]);
+    (void)close(ends[1]);
+    (void)signal(SIGTERM, on_stop);
+    (void)signal(SIGINT, on_stop);
+    FILE *calls = fdopen(ends[0], "r");
+    if (calls == NULL)
+        abort(); /* out of memory */
+    while ((len = getline(&line, &size, calls)) > 0 &&
+           respond(c, (struct str){line, (size_t)len}, ends[0]))
+        continue;
+    free(line);
+    (void)fclose(calls);
+    (void)sibling_wait(SIBLING_RUNTIME, child);
+}
+
+static enum exit_status open_docker(struct docker_client **ret)
+{
+    const char *host = getenv("DOCKER_HOST");
+    if (str_of(getenv("DOCKER_TLS_VERIFY")).len > 0)
+        return diag_usage("$DOCKER_TLS_VERIFY is not supported; use the socket or a socket proxy");
+    *ret = docker_client_create(str_of(host).len > 0 ? host : "unix:///var/run/docker.sock");
+    return *ret != NULL ? EXIT_STATUS_OK
+                        : diag_usage("$DOCKER_HOST must be unix://PATH or tcp://HOST:PORT");
+}
+
+static enum exit_status provide(const struct global_options *g)
+{
+    struct docker_calls c = {0};
+    enum exit_status status = open_docker(&c.docker);
+    if (status == EXIT_STATUS_OK)
+        status = target_resolve(g, &c.given);
+    if (status == EXIT_STATUS_OK)
+        status = target_confirm_change(&c.given, g);
+    if (status == EXIT_STATUS_OK)
+        status = credentials_prepare(&c.given, c.given.url);
+    if (status == EXIT_STATUS_OK) {
+        c.own = (struct target){.url = mem_strdup(c.given.url),
+                                .follow = c.given.follow,
+                                .plain_http = c.given.plain_http};
+        c.given_client = client_create(&c.given, g->verbose);
+        c.own_client = client_create(&c.own, g->verbose);
+        serve(&c);
+        status = EXIT_STATUS_FAILED;
+    }
+    client_destroy(c.own_client);
+    client_destroy(c.given_client);
+    target_finish(&c.own);
+    target_finish(&c.given);
+    docker_client_destroy(c.docker);
+    return status;
+}
+
+static enum exit_status run(struct global_options *g, char **args)
+{
+    struct arguments a;
+    bool is_help = false;
+    enum exit_status status = command_parse(g, &USAGE, args, &a, &is_help);
+    if (status == EXIT_STATUS_OK && !is_help)
+        status = command_check_operands(&a, 0);
+    if (status == EXIT_STATUS_OK && !is_help)
+        status = provide(g);
+    arguments_finish(&a);
+    return status;
+}
+
+const struct command docker_command = {.usage = &USAGE, .run = run};

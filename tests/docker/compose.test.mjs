@@ -1,0 +1,86 @@
+// The Compose file of the Docker guide, on a real engine.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { readFileSync, rmSync } from 'node:fs';
+import https from 'node:https';
+import test, { after, before } from 'node:test';
+import { request, temporaryDirectory, until } from '../e2e/lib/gateway.mjs';
+import { docker, makeImages, run, SOCKET } from './lib.mjs';
+
+const WAIT = [120000, 200];
+const env = { ADMIN_KEY: randomBytes(16).toString('hex'), DOCKER_SOCKET: SOCKET };
+const compose = (line, more) => run('docker-compose', ['-p', 'guide', '-f', 'packaging/docker/compose.yaml', ...line.split(' ')], { ...env, ...more });
+const dir = temporaryDirectory();
+let ca;
+const visit = (host, options) => request('https://127.0.0.1/', { ca, servername: host, headers: { host }, ...options });
+const served = (host, id = '') => until(`${host} is served`, () => visit(host).then((r) => r.status === 200 && r.json.container.startsWith(id.slice(0, 12)), () => false), ...WAIT);
+const start = (host, network = 'guide_default') => docker('run', '-d', '--network', network, '-l', `dgate.site=${host}`, 'echo');
+
+before(async () => {
+    await makeImages();
+    for (const name of ['nginx', 'traefik/whoami']) await docker('tag', 'echo', name);
+});
+after(async () => {
+    console.log(await compose('logs --tail 15 gateway provider'));
+    await docker('rm', '-f', ...(await docker('ps', '-aq')).split('\n'));
+    await compose('down --volumes');
+    rmSync(dir, { recursive: true });
+});
+
+test('there is no default key', () => assert.rejects(compose('config', { ADMIN_KEY: '' }), /openssl rand/));
+
+test('one "up" serves both applications over HTTPS', async () => {
+    await compose('up --detach --pull never');
+    await until('a site is served', () => visit('web.localhost', { rejectUnauthorized: false }).catch(() => false), ...WAIT);
+    await compose(`cp gateway:/var/lib/dgate/data/local-ca.pem ${dir}`);
+    ca = readFileSync(`${dir}/local-ca.pem`);
+    for (const name of ['web', 'whoami']) await served(`${name}.localhost`, await compose(`ps -q ${name}`));
+    assert.equal((await visit('whoami.localhost')).headers['x-frame-options'], 'DENY');
+    assert.equal((await request('http://127.0.0.1/a', { headers: { host: 'web.localhost' } })).headers.location, 'https://web.localhost/a');
+});
+
+test('twenty start-then-stop replacements lose no request', async (t) => {
+    let old = await start('roll.localhost');
+    await served('roll.localhost', old);
+    const agent = new https.Agent({ keepAlive: true });
+    const outcomes = [];
+    let isDone = false;
+    const post = async () => {
+        while (!isDone) outcomes.push(await visit('roll.localhost', { agent, method: 'POST', body: 'x' }).then((r) => r.status === 200 || r.text, String));
+    };
+    const clients = [post(), post()];
+    try {
+        for (let i = 0; i < 20; i++) {
+            const next = await start('roll.localhost');
+            await served('roll.localhost', next);
+            await docker('stop', old);
+            assert.equal(await docker('wait', old), '0', 'its traffic ended, so it was not killed');
+            old = next;
+        }
+    } finally {
+        isDone = true;
+        await Promise.all(clients);
+        agent.destroy();
+    }
+    t.diagnostic(`${outcomes.length} POSTs`);
+    assert.deepEqual(outcomes.filter((outcome) => outcome !== true), []);
+});
+
+test('doctor names a container in another network, until it is connected', async () => {
+    const id = await start('apart.localhost', 'bridge');
+    const doctor = () => docker('exec', 'guide-gateway-1', 'dgate', 'doctor', '-o', 'json').catch((error) => error.stdout);
+    await until('doctor says why', async () => /shares no network with the gateway/.test(await doctor()), WAIT[0], 1000);
+    await docker('network', 'connect', 'guide_default', id);
+    await served('apart.localhost', id);
+});
+
+test('a new gateway and a restarted provider carry on', async () => {
+    await compose('up --detach --pull never --force-recreate gateway');
+    await served('second.localhost', await start('second.localhost'));
+    await compose('stop provider');
+    assert.equal(await docker('inspect', '-f', '{{.State.ExitCode}}', 'guide-provider-1'), '0');
+    const id = await start('third.localhost');
+    assert.equal((await visit('web.localhost')).status, 200);
+    await compose('start provider');
+    await served('third.localhost', id);
+});

@@ -1,0 +1,269 @@
+// "dgate docker" with a mock of the engine. tests/docker has the tests with a real one.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { readFileSync, rmSync } from 'node:fs';
+import http from 'node:http';
+import { join } from 'node:path';
+import test, { after, before } from 'node:test';
+import { driveChromium, missing } from '../lib/chromium.mjs';
+import { Clock } from '../lib/clock.mjs';
+import { close, openConsole } from '../lib/console.mjs';
+import { dgate } from '../lib/dgate.mjs';
+import { ADMIN, ADMIN_KEY, MockDocker, startProvider } from '../lib/docker.mjs';
+import { freePort, Gateway, until, withGateway } from '../lib/gateway.mjs';
+
+const HASH = '$apr1$H6uskkkW$IgXLP6ewTrSuBkTrqE8wj/';
+const LOGIN = { authorization: `Basic ${btoa('admin:test')}` };
+const TAGS = ['traefik.entrypoints.web.address=:80', 'traefik.certificatesresolvers.le', `traefik.http.middlewares.login.basicauth.users=admin:${HASH}`];
+const upstream = http.createServer(({ socket, url, headers }, response) => response.end(JSON.stringify({ address: socket.localAddress, url, headers })));
+const clock = new Clock();
+const socket = join(clock.dir, 'docker.sock');
+const docker = new MockDocker();
+let gateway, provider, port;
+let count = 1;
+
+before(async () => {
+    await once(upstream.listen(0, '0.0.0.0'), 'listening');
+    port = upstream.address().port;
+    await docker.listen(socket);
+    gateway = await new Gateway({
+        workers: 1, admin: { ...ADMIN, port: await freePort() }, proxy: { tls: { port: 0 } }, acme: { directory: `https://127.0.0.1:${port}/` },
+        namespaces: [{ name: 'docker', tags: TAGS }],
+        sites: { 'http://file.test': { respond: 202 }, 'http://near.test': { namespace: 'docker', respond: 202 } },
+    }, { env: clock.env }).start();
+    provider = startProvider(docker, gateway, clock.env);
+});
+after(async () => {
+    await provider?.stop();
+    await gateway?.remove();
+    docker.close();
+    upstream.close().closeAllConnections();
+    clock.remove();
+});
+
+const admin = async (path, method = 'GET', body = undefined) => (await gateway.admin(method, `/api/v1/${path}`, body, { headers: { 'X-DGate-Key': ADMIN_KEY } })).json.data;
+const visit = (url, headers) => gateway.proxy(url.replace(/^[^/]*\/?/, '/'), { headers: { host: url.split('/')[0], ...headers } });
+const eventually = (what, check) => until(what, check, undefined, 50).catch((error) => assert.fail(`${error.message}\n${provider.log.slice(-1000)}`));
+const responds = (url, status) => eventually(`${url} responds ${status}`, async () => (await visit(url)).status === status);
+const findings = async () => (await admin('attention')).map((f) => `${f.check} ${f.name}: ${f.message}`).join('\n');
+const reports = (pattern) => eventually(`a finding matches ${pattern}`, async () => pattern.test(await findings()));
+const run = (name, labels, more) => docker.run(name, labels, { address: `127.0.0.${++count}`, port, ...more });
+const addressOf = (container) => Object.values(container.NetworkSettings.Networks)[0].IPAddress;
+const prefixed = (prefix, labels) => Object.fromEntries(Object.entries(labels).map(([key, value]) => [prefix + key, value]));
+const router = (name, rule, options = {}, middleware = {}) => ({
+    'traefik.enable': 'true', ...prefixed(`traefik.http.routers.${name}.`, { rule, ...options }), ...prefixed('traefik.http.middlewares.m.', middleware),
+});
+const ofCompose = (project, service) => ({ 'com.docker.compose.project': project, 'com.docker.compose.service': service });
+
+// Returns once the provider has applied all earlier events.
+async function settle() {
+    const host = `mark${count}.test`;
+    run(host, { 'dgate.site': `http://${host}` });
+    await responds(host, 200);
+}
+
+async function reached(url, headers) {
+    const addresses = new Set();
+    for (let i = 0; i < 4; i++) addresses.add((await visit(url, headers)).json.address);
+    return addresses;
+}
+
+async function restartProvider(meanwhile, env) {
+    assert.deepEqual(await provider.stop(), [0, null]);
+    await meanwhile();
+    provider = startProvider(docker, gateway, { ...clock.env, ...env });
+    await settle();
+}
+
+test('recorded events: a container has traffic only while it is ready', async () => {
+    const text = readFileSync('tests/vectors/docker_events.json', 'utf8').replaceAll('172.17.0.', '127.0.1.').replaceAll('"PrivatePort":80', `"PrivatePort":${port}`);
+    const statuses = {};
+    for (const { name, events, containers } of JSON.parse(text)) {
+        docker.containers = containers;
+        for (const event of events) docker.emit(event);
+        await settle();
+        statuses[name] = (await visit('web.test')).status;
+    }
+    assert.deepEqual(statuses, {
+        create: 503, start: 503, healthy: 200, reload: 200, pause: 503, unpause: 200, disconnect: 503, connect: 200, 'stop signal': 503, restart: 200, unhealthy: 503, remove: 503,
+    });
+    clock.advance(31);
+    await responds('web.test', 404);
+});
+
+test('replicas share a service, the newest labels win, and a stopping container stays out', async () => {
+    const labels = { ...ofCompose('shop', 'web'), 'dgate.site': 'http://shop.test' };
+    const [a, b] = [run('shop-1', labels), run('shop-2', labels)];
+    run('shop-run', { ...labels, 'com.docker.compose.oneoff': 'True' });
+    run('rival', { ...labels, ...ofCompose('rival', 'web') });
+    await reports(/rival: site http:..shop.test gets no requests/);
+    assert.deepEqual(await reached('shop.test'), new Set([a, b].map(addressOf)));
+    await restartProvider(() => docker.announce('kill', a, { signal: '15' }));
+    assert.deepEqual(await reached('shop.test'), new Set([addressOf(b)]));
+    const c = run('shop-3', { ...labels, 'dgate.auth.users.admin': HASH, 'dgate.headers.X-Note': "a: 'b' #c", 'dgate.rateLimit': '[50/1s, 500/1m]' });
+    await responds('shop.test', 401);
+    assert.deepEqual(await reached('shop.test', LOGIN), new Set([addressOf(c)]));
+    assert.equal((await visit('shop.test', LOGIN)).headers['x-note'], "a: 'b' #c");
+    docker.remove(c);
+    await responds('shop.test', 200);
+});
+
+test('middlewares apply, and their values are literal', async () => {
+    run('strip', router('strip', 'Host(`m.test`) && PathPrefix(`/api`)', { middlewares: 'login@file,m' }, { 'stripPrefix.prefixes': '/api' }));
+    run('text', router('text', 'Host(`m.test`)', { middlewares: 'm' }, prefixed('headers.customRequestHeaders.', { 'X-Text': '${HOME} {secret.a}', 'X-Api-Key': 'hidden' })));
+    await settle();
+    assert.equal((await visit('m.test/api/a')).status, 401);
+    assert.equal((await visit('m.test/API/a')).status, 400);
+    assert.equal((await visit('m.test/api/a?b', LOGIN)).json.url, '/a?b');
+    const { headers } = (await visit('m.test')).json;
+    assert.deepEqual([headers['x-text'], headers['x-api-key'], headers.host], ['${HOME} {secret.a}', 'hidden', 'm.test']);
+    assert.doesNotMatch(JSON.stringify(await admin('route?namespace=docker')), /hidden/);
+});
+
+test('a broken router closes alone, and doctor says why', async () => {
+    const uses = { middlewares: 'm' };
+    const cases = [
+        [{ middlewares: 'absent' }, {}, 'no enabled container defines it'],
+        [uses, { 'plugin.x.y': '1' }, 'type plugin is not supported'],
+        [uses, { 'basicauth.usersfile': '/users' }, 'usersfile is not supported'],
+        [uses, { 'basicauth.users': 'admin:plain' }, 'USER:HASH'],
+        [uses, { 'chain.middlewares': 'm' }, 'circular'],
+        [uses, { 'ipallowlist.sourcerange': 'office' }, 'no IP address'],
+        [uses, { 'compress.encodings': 'zip' }, 'encodings'],
+        [uses, { 'forwardauth.address': gateway.adminUrl }, 'admin API'],
+        [uses, {}, 'define it differently'],
+        [{ middleware: 'm' }, {}, 'middleware is not supported'],
+        [{ entrypoints: 'other' }, {}, 'not declared'],
+        [{ service: 'api@internal' }, {}, 'not defined by this container'],
+        [{ rule: 'Host(`bad.test`) && Path(`/12`) && ClientIP(`192.0.2.1`)' }, {}, 'ClientIP is not supported'],
+    ];
+    const all = cases.map(([options, middleware], i) => run(`bad${i}`, router(`bad${i}`, `Host(\`bad.test\`) && Path(\`/${i}\`)`, options, middleware)));
+    all.push(run('wide', router('wide', 'Host(`bad.test`)')), run('shy', { 'traefik.http.routers.shy.rule': 'Host(`shy.test`)' }));
+    await reports(/shy: its traefik labels need traefik.enable=true/);
+    for (const [i, [, , reason]] of cases.entries()) {
+        assert.equal((await visit(`bad.test/${i}`)).status, 503, reason);
+        assert.match(await findings(), new RegExp(`container_not_routed bad${i}: .*${reason}`));
+    }
+    assert.deepEqual([(await visit('bad.test')).status, (await visit('shy.test')).status], [200, 404]);
+    for (const container of all) docker.remove(container);
+});
+
+test('labels name nothing outside their container, and take no host from the file', async () => {
+    await admin('secret', 'PUT', { name: 'a', namespace: 'docker', data: 'x' });
+    const cases = [
+        { upstream: gateway.adminUrl }, { folder: gateway.dir }, { guard: 'a' }, { '/a': './a.ts' }, { namespace: 'default' }, { auth: '{usersFile: users}' },
+        { 'auth.credentials': 'a' }, { 'auth.forward': gateway.adminUrl }, { 'headers.A': '${HOME}' }, { 'headers.request.A': '{secret.a}' },
+        { 'headers.request.Secrets': '[{name: A, secret: a}]' }, { port: '80@a' }, { rateLimit: 'often' }, { 'cors.__proto__.a': 'b' },
+    ];
+    const all = cases.map((labels, i) => run(`label${i}`, prefixed('dgate.', { site: `http://label${i}.test`, ...labels })));
+    all.push(run('host', { 'dgate.site': 'http://host.test' }, { network: 'host', port: gateway.adminPort }));
+    all.push(run('self', { 'dgate.site': 'http://self.test' }, { address: '127.0.0.1', port: gateway.adminPort }));
+    all.push(run('apart', { 'dgate.site': 'http://apart.test' }, { network: 'other' }));
+    const closed = all.map(({ Names }) => Names[0].slice(1));
+    all.push(run('thief', router('thief', 'Host(`file.test`, `near.test`) && Path(`/a`)')));
+    await reports(/thief: .*near.test has routes[^]*host file.test/);
+    for (const name of closed) {
+        assert.equal((await visit(`${name}.test`)).status, 503, name);
+        assert.match(await findings(), new RegExp(`container_not_routed ${name}: `));
+    }
+    for (const host of ['file.test', 'near.test']) assert.equal((await visit(`${host}/a`)).status, 202);
+    for (const container of all) docker.remove(container);
+});
+
+test('a guarded router outlasts its container and the provider, until its route is deleted', async () => {
+    run('site', { 'dgate.site': 'http://g.test' });
+    const gone = [
+        run('guarded', router('guarded', 'Host(`g.test`) && PathPrefix(`/admin`)', { middlewares: 'login@file' })),
+        run('open', router('open', 'Host(`g.test`) && PathPrefix(`/open`)')),
+        run('certified', { 'dgate.site': 'app.example.com' }),
+    ];
+    await responds('app.example.com', 307);
+    await restartProvider(() => gone.forEach((container) => docker.remove(container)));
+    assert.equal((await visit('g.test/open')).status, 503);
+    clock.advance(31);
+    await reports(/guarded: router guarded had a guard/);
+    assert.deepEqual([(await visit('g.test/admin')).status, (await visit('g.test/open')).status], [503, 200]);
+    assert.equal((await admin('domain/docker/app.example.com@docker')).acme, true, 'a domain keeps its certificate');
+    await admin('route/docker/guarded@g.test', 'DELETE');
+    clock.advance(31);
+    await eventually('the router is gone', async () => !/guarded: /.test(await findings()));
+    assert.equal((await visit('g.test/admin')).status, 200);
+});
+
+test('the guard of an entry point covers every router', async () => {
+    await admin('namespace', 'PUT', { name: 'docker', tags: [...TAGS, 'traefik.entrypoints.web.http.middlewares=login@file'] });
+    await responds('m.test', 401);
+    assert.equal((await visit('g.test')).status, 503);
+    await admin('namespace', 'PUT', { name: 'docker', tags: TAGS });
+    await responds('m.test', 200);
+});
+
+test('errors of Docker change nothing, and its restart heals', async () => {
+    const lastChange = async () => (await admin('history?resource=route&limit=1'))[0];
+    const previous = await lastChange();
+    assert.equal(previous.author, 'token:docker:docker');
+    for (const [failure, pattern] of [[[500, []], /responds 500/], [[200, null], /not a list/]]) {
+        docker.failure = failure;
+        clock.advance(31);
+        await reports(pattern);
+    }
+    docker.close();
+    await reports(/docker_provider docker: .*Docker at unix:/);
+    await Object.assign(docker, { failure: undefined, version: '1.41' }).listen(socket);
+    docker.announce('kill', docker.containers.find(({ Names }) => Names[0] === '/shop-1'), { signal: '15' });
+    await eventually('the finding ends', async () => !/docker_provider/.test(await findings()));
+    assert.deepEqual(await lastChange(), previous);
+    await settle();
+    assert.deepEqual([...docker.methods], ['GET']);
+});
+
+test('a gateway that lost its data gets the routes again', async () => {
+    await gateway.stop();
+    rmSync(gateway.config.storage.dir, { recursive: true });
+    await Object.assign(gateway, { exit: undefined, log: '' }).start();
+    await responds('m.test', 200);
+});
+
+test('doctor names the container of a route, and a silent provider', async () => {
+    run('deaf', { 'dgate.site': 'http://deaf.test' }, { port: await freePort() });
+    await responds('deaf.test', 502);
+    await reports(/rival: /);
+    const doctor = async () => (await dgate(gateway.dir, ['doctor', '--admin', gateway.adminUrl], { env: { DGATE_ADMIN_TOKEN: ADMIN_KEY } })).stdout;
+    assert.match(await doctor(), /source: Container\/deaf/);
+    const { token } = await admin('token', 'PUT', { name: 'own', roles: 'docker:editor' });
+    await restartProvider(async () => {
+        clock.advance(31);
+        assert.match(await doctor(), /dgate docker is silent/);
+        docker.close();
+        await docker.listen(0);
+    }, { DGATE_ADMIN_TOKEN: token });
+    await eventually('the finding ends', async () => !/docker_provider/.test(await findings()));
+});
+
+test('the console shows why a container has no route, and the container of each route', { skip: missing }, async (t) => {
+    const browser = await driveChromium();
+    t.after(() => browser.close());
+    const page = await openConsole(browser, gateway);
+    await page.getByRole('button', { name: /key or/i }).click();
+    await page.getByLabel('Key or token').fill(ADMIN_KEY);
+    await page.keyboard.press('Enter');
+    await page.getByText('gets no requests').waitFor();
+    await page.getByRole('link', { name: 'Container rival' }).click();
+    await page.getByText('Container strip').first().waitFor();
+    await close(page);
+});
+
+test('it rejects an open admin API, and an unknown kind of DOCKER_HOST', async () => {
+    const { status, stderr } = await dgate(gateway.dir, ['docker', '--admin', gateway.adminUrl], { env: { DOCKER_HOST: docker.host.replace(/^\w+/, 'ssh') } });
+    assert.deepEqual([status, /unix:..PATH/.test(stderr)], [2, true]);
+    await provider.stop();
+    await withGateway({ workers: 1 }, async (open) => {
+        provider = startProvider(docker, open);
+        await eventually('it says why', () => provider.log.includes('set admin.auth_method'));
+    });
+});
+
+test('the guide shows the files that tests/docker runs', () => {
+    const guide = readFileSync('docs/guides/operations/docker.md', 'utf8');
+    for (const name of ['compose.yaml', 'config.yaml']) assert.ok(guide.includes(readFileSync(`packaging/docker/${name}`, 'utf8')), name);
+});
