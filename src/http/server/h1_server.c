@@ -98,7 +98,7 @@ static enum http_conn_turn begin_exchange(struct h1_server *h)
 /* Returns true if the client's next request is imminent and cannot use another connection. */
 static bool expects_request(const struct http_conn *c)
 {
-    return http_conn_awaits_first_request(c) || client_pins_in_handshake(&c->pins);
+    return !c->served || client_pins_in_handshake(&c->pins);
 }
 
 static enum http_conn_turn step_head(struct h1_server *h)

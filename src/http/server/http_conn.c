@@ -187,18 +187,15 @@ static bool expects_proxy_header(struct http_conn *c)
 /* Enters the state that follows PREFACE. */
 static void begin(struct http_conn *c)
 {
-    http_conn_set_wait(c, HTTP_CONN_WAIT_REQUEST, options_of(c)->header_timeout_ms);
+    http_conn_set_wait(c, HTTP_CONN_WAIT_REQUEST,
+                       http_conn_is_draining(c) ? HTTP_CONN_DRAIN_GRACE_MS
+                                                : options_of(c)->header_timeout_ms);
     const bool allows_h2c = options_of(c)->allow_h2c;
     c->step = c->secure ? HTTP_CONN_HANDSHAKE : allows_h2c ? HTTP_CONN_DETECT : HTTP_CONN_SERVE;
     if (c->secure) {
         http_wire_accept(&c->wire, c->tls);
         c->wire.tls->port = c->port;
     }
-}
-
-bool http_conn_awaits_first_request(const struct http_conn *c)
-{
-    return c->secure && !c->served;
 }
 
 /* Explains the mistake to a client that used http:// on a TLS port. */
@@ -246,13 +243,8 @@ static enum http_conn_turn step_detect(struct http_conn *c)
 {
     const struct str in = buf_str(&c->wire.in);
     const bool is_http2 = h2_receive_is_preface(in);
-    if (in.len == 0 || (is_http2 && in.len < H2_RECEIVE_PREFACE.len)) {
-        const enum http_conn_turn turn = http_conn_read_or_close(c);
-        if (turn == HTTP_CONN_PARKED && http_conn_is_draining(c) && c->step == HTTP_CONN_DETECT &&
-            !c->wire.sock.readable)
-            http_conn_close(c, false);
-        return turn;
-    }
+    if (in.len == 0 || (is_http2 && in.len < H2_RECEIVE_PREFACE.len))
+        return http_conn_read_or_close(c);
     c->step = HTTP_CONN_SERVE;
     if (is_http2)
         h2_server_begin(c);
@@ -280,11 +272,7 @@ static enum http_conn_turn step_preface(struct http_conn *c)
     case PROXY_PROTOCOL_MORE:
         break;
     }
-    const enum http_conn_turn turn = http_conn_read_or_close(c);
-    if (turn == HTTP_CONN_PARKED && http_conn_is_draining(c) && c->step == HTTP_CONN_PREFACE &&
-        !c->wire.sock.readable)
-        http_conn_close(c, false);
-    return turn;
+    return http_conn_read_or_close(c);
 }
 
 static enum http_conn_turn step_serve(struct http_conn *c)
@@ -535,7 +523,7 @@ void http_conn_drain(struct http_conn *c)
 {
     c->draining = true;
     c->h1.s.last = &c->draining;
-    if (c->step == HTTP_CONN_HANDSHAKE)
+    if (c->step < HTTP_CONN_SERVE)
         http_conn_set_wait(c, HTTP_CONN_WAIT_REQUEST, HTTP_CONN_DRAIN_GRACE_MS);
     else if (c->step == HTTP_CONN_SERVE)
         c->protocol->drain(c);

@@ -167,9 +167,6 @@ void http_conn_close(struct http_conn *c, bool abort);
 /* Closes gracefully: flushes the output, then discards input for a while (lingering close). */
 void http_conn_close_gracefully(struct http_conn *c);
 
-/* Returns true for a TLS connection that has not had a request yet, so that one is imminent. */
-bool http_conn_awaits_first_request(const struct http_conn *c);
-
 /* Copies the connection's client certificate and pins to x. */
 void http_conn_set_client_info(struct http_conn *c, struct exchange *x);
 

@@ -869,6 +869,22 @@ static void test_drain(void **state)
     peer_finish(&late);
 }
 
+/* A client does not retry a request on a new connection. */
+static void test_drain_waits_for_a_first_request(void **state)
+{
+    (void)state;
+    handler = NULL;
+    connect_peer(&client);
+    peer_turns(3);
+    http_server_drain(server, NULL, NULL);
+    peer_turns(5);
+    peer_text(&client, "GET / HTTP/1.1\r\nHost: h\r\n\r\n");
+    until(requests == 1);
+    hello(owners[0].x);
+    until(peer_closed(&client));
+    assert_true(peer_has(&client, "hello"));
+}
+
 /* No request is lost: a client that was promised keep-alive may send one more, and idle connections
  * stay open. */
 static void test_retire(void **state)
@@ -1021,6 +1037,7 @@ int main(void)
         T(test_tunnel),
         T(test_tunnel_ends_from_our_side_first),
         T(test_drain),
+        T(test_drain_waits_for_a_first_request),
         T(test_drain_without_connections),
         T(test_retire),
         T(test_retire_during_a_response),
