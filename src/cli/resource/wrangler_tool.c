@@ -104,8 +104,8 @@ json_t *wrangler_tool_translate(const char *path, json_t *subject)
     json_t *input = json_pack("{s:s?, s:O, s:O, s:o}", "folder", folder, "subject", subject,
                               "options", options(), "variables", hyperdrive_variables());
     json_t *result = call_runtime(input);
-    (void)json_object_set(result, "subject", subject);
-    (void)json_object_set(result, "options", options());
+    (void)json_object_update_new(result,
+                                 json_pack("{s:O, s:O}", "subject", subject, "options", options()));
     unused = NULL;
     json_decref(input);
     free(folder);
