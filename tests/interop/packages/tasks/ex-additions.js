@@ -1,4 +1,5 @@
 // The APIs that Workers adds to the web's. tests/e2e/module_api/workers_additions.test.mjs runs this file too.
+/* global FixedLengthStream, IdentityTransformStream, scheduler */
 const text = (body) => new Response(body).text();
 const through = (stream) => new Response("ab").body.pipeThrough(stream);
 const decode = (label, ...bytes) => new TextDecoder(label).decode(new Uint8Array(bytes));

@@ -10,6 +10,7 @@ static void stream(struct script_exchange *x, struct script_outcome *o)
     x->response_status = 201;
     x->response_sent = true;
     x->streams_body = true;
+    x->stream_length = -1;
 }
 
 /* Reads the upstream's body and streams a replacement. */
@@ -21,6 +22,7 @@ static void pass(struct script_exchange *x, struct script_outcome *o)
     assert_true(x->stream_ops->open(x->stream_user, SCRIPT_UPSTREAM_BODY));
     x->upstream_body.streamed = true;
     x->streams_body = true;
+    x->stream_length = -1;
 }
 
 static void only_read(struct script_exchange *x, struct script_outcome *o)
@@ -34,6 +36,7 @@ static void stream_instead(struct script_exchange *x, struct script_outcome *o)
     (void)o;
     seen = x;
     x->streams_body = true;
+    x->stream_length = -1;
 }
 
 /* Opens the request body and requests 100 bytes of it. */
