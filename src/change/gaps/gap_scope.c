@@ -129,6 +129,16 @@ static bool assigns_service(const char *js)
     return false;
 }
 
+static bool has_assets(const struct model_module *m)
+{
+    for (void *it = json_object_iter(m->bindings); it != NULL;
+         it = json_object_iter_next(m->bindings, it)) {
+        if (json_object_get(json_object_iter_value(it), "assets") != NULL)
+            return true;
+    }
+    return false;
+}
+
 static json_t *describe_module(const struct model_resource *r, struct str name)
 {
     const json_t *compiled = r != NULL ? r->module.compiled : NULL;
@@ -136,9 +146,10 @@ static json_t *describe_module(const struct model_resource *r, struct str name)
     json_t *handlers = json_object_get(compiled, "handlers");
     json_t *candidates = json_object_get(compiled, "guardExports");
     (void)name;
-    /* A Worker runs before its assets, and one that precedes it is usually its library. */
-    if (js == NULL || r->module.is_worker)
+    if (js == NULL)
         return json_integer(0);
+    if (r->module.is_worker) /* one with assets runs before the folder */
+        return json_integer(GAP_SCOPE_WORKER | (has_assets(&r->module) ? 0 : GAP_SCOPE_PROGRAM));
     /* Without a list of handlers, only a run shows what the module is. */
     const bool is_program = handlers == NULL || json_text_has_name(handlers, STR("fetch"));
     const bool is_modifier = json_text_has_name(handlers, STR("requestModifier")) ||

@@ -85,7 +85,8 @@ bool gap_scope_is_admin_api(struct gap_scope *s, const char *ns, const char *ser
 enum gap_scope_module {
     GAP_SCOPE_MODIFIER = 1,
     GAP_SCOPE_PROGRAM = 2,
-    GAP_SCOPE_CHOOSES_SERVICE = 4
+    GAP_SCOPE_CHOOSES_SERVICE = 4,
+    GAP_SCOPE_WORKER = 8
 };
 unsigned gap_scope_module(struct gap_scope *s, const char *ns, const char *name);
 

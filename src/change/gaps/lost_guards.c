@@ -395,6 +395,17 @@ bool lost_guards_method(struct gap_check *c)
 
 /* --- the responder runs first --- */
 
+/* A Worker that precedes another is usually the target of its service binding. */
+static bool precedes_worker(const struct gap_check *c, size_t index)
+{
+    const struct model_route *r = c->route;
+    for (size_t i = index + 1; i < r->modules.n; i++) {
+        if ((gap_scope_module(c->scope, r->ns, r->modules.v[i]) & GAP_SCOPE_WORKER) != 0)
+            return true;
+    }
+    return false;
+}
+
 /* Returns a module that may be a guard, and that runs only after the responder. A program that
  * precedes nothing on any route is an application. */
 static const char *skipped_module(const struct gap_check *c, bool is_early, bool *is_program)
@@ -408,6 +419,8 @@ static const char *skipped_module(const struct gap_check *c, bool is_early, bool
         if (guard_modules_has(r, name))
             continue;
         const unsigned kind = gap_scope_module(c->scope, r->ns, name);
+        if ((kind & GAP_SCOPE_WORKER) != 0 && precedes_worker(c, i))
+            continue;
         const bool is_modifier = (kind & GAP_SCOPE_MODIFIER) != 0 ||
                                  str_eq(str_of(name), str_of(gap_terms_guard_module(r, NULL)));
         *is_program = !is_modifier && (kind & GAP_SCOPE_PROGRAM) != 0 &&
