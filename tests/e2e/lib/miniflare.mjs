@@ -1,9 +1,15 @@
 // Runs Wrangler projects on Miniflare, with the options that Wrangler reads from their files.
+import { File } from 'node:buffer';
 import { dirname, join } from 'node:path';
+import { toUSVString } from 'node:util';
 import { buildSync } from 'esbuild';
-import { Miniflare } from 'miniflare';
+
+// Their undici needs these, which Debian 12's Node.js 18 lacks.
+globalThis.File ??= File;
+if (!''.toWellFormed) Object.defineProperty(String.prototype, 'toWellFormed', { value() { return toUSVString(this); } });
 
 Object.assign(process.env, { WRANGLER_SEND_METRICS: 'false', WRANGLER_WRITE_LOGS: 'false', WRANGLER_LOG: 'error' });
+const { Miniflare } = await import('miniflare');
 const wrangler = await import('wrangler');
 
 function workerOf(file, env) {
