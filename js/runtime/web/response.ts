@@ -119,6 +119,9 @@ export let hasReadHeaders: (response: Response) => boolean;
 // Returns the lines of its headers, if no Headers were made of them yet.
 export let headerLines: (response: Response) => string | undefined;
 
+// Records where a binding got the response.
+export let setUrl: (response: Response, url: string, redirected: boolean) => void;
+
 // Gives a received 101 its WebSocket.
 export let setWebSocket: (response: Response, get: () => object) => void;
 
@@ -137,7 +140,7 @@ export class Response extends Body {
     readonly #status: number;
     readonly #statusText: string;
     #headers: Headers | string | (() => Headers);
-    readonly #origin: Origin;
+    #origin: Origin;
 
     constructor(body?: unknown, init?: ResponseInit | null) {
         const given = inside;
@@ -221,6 +224,7 @@ export class Response extends Body {
     static {
         hasReadHeaders = (response) => typeof response.#headers !== "function";
         headerLines = (response) => (typeof response.#headers === "string" ? response.#headers : undefined);
+        setUrl = (response, url, redirected) => void (response.#origin = { ...response.#origin, url, redirected });
         setWebSocket = (response, get) => void (response.#origin.webSocket = get);
         isReceived = (value) => isResponse(value) && value.#origin.type === "basic";
         isResponse = (value): value is Response => typeof value === "object" && value !== null && #status in value;

@@ -61,13 +61,14 @@ export const departures = {
 };
 
 // Gives the client's request the headers that it has on Cloudflare.
-export function prepareRequest({ headers }: Request): void {
+export function prepareRequest({ headers, method }: Request): void {
     const { handle } = currentRequest();
     for (const name of ["host", "content-length"]) {
         const value = headers.get(name);
         dropHeader(headers, name);
         if (value !== null) headers.append(name, value); // now listed
     }
+    if (method === "GET" || method === "HEAD") dropHeader(headers, "content-length"); // they have no body
     convertValues(headers, fromUtf8);
     headers.set("cf-connecting-ip", host.text(handle, Text.RemoteAddress));
     headers.set("cf-ipcountry", host.text(handle, Text.Country) || "XX");

@@ -8,12 +8,13 @@ import { currentRequest, servedRequest, visitNumber } from "../current";
 import { GatewayError } from "../errors";
 import type { Instance } from "../instance";
 import { requireResponse } from "../program_handlers";
-import { Request, type RequestInit } from "../web/request";
+import type { Request } from "../web/request";
 import type { Response } from "../web/response";
 import { workersHook } from "../workers_hook";
 import { Assets } from "./assets";
 import { departures, prepareRequest, prepareResponse } from "./departures";
 import { Environment, type Members } from "./env";
+import { fetcher } from "./fetcher";
 import { makeHyperdrive } from "./hyperdrive";
 import { KvNamespace } from "./kv";
 import { Listeners, type WorkerContext } from "./listeners";
@@ -27,8 +28,10 @@ let evaluating = 0; // the VM entry in which a Worker's top-level code is on the
 
 const currentMode = () => (evaluating === visitNumber() || invocations.has(currentRequest()) ? departures : undefined);
 
-function fetcher(respond: (request: Request) => unknown): object {
-    return { fetch: (input: unknown, init?: RequestInit) => new Promise((resolve) => resolve(respond(new Request(input, init)))).then(requireResponse) };
+// Cloudflare counts weekdays from 1 for Sunday, and Workers compare the text with their triggers.
+function withWorkersCron(controller: { cron: string }): object {
+    const shift = (weekdays: string): string => weekdays.replace(/(?<=^|[,-])\d+/g, (day) => String((Number(day) % 7) + 1));
+    return { ...controller, cron: controller.cron.replace(/(?<=^(?:\S+ ){4})\S+$/, shift) };
 }
 
 export class Worker {
@@ -38,7 +41,7 @@ export class Worker {
         __esModule: true,
         default: {
             fetch: (request: Request, _env: unknown, ctx: WorkerContext) => this.#serve(request, this.#begin(ctx)),
-            scheduled: (controller: object, _env: unknown, ctx: WorkerContext) => this.#call("default", "scheduled", controller, this.#begin(ctx)),
+            scheduled: (controller: { cron: string }, _env: unknown, ctx: WorkerContext) => this.#call("default", "scheduled", withWorkersCron(controller), this.#begin(ctx)),
         },
     };
     assets: Assets | undefined;

@@ -43,9 +43,15 @@ const CASES = {
     service: '(await env.USERS.fetch("https://users.internal/a?b", { method: "POST", body: "sent" })).json()',
     forward: 'env.USERS.fetch(request)',
     entrypoint: '(await env.ADMIN.fetch("http://any/")).json()',
+    redirects: `Promise.all([[302], [303], [307], [302, "manual"]].map(async ([status, redirect]) => {
+        const response = await env.USERS.fetch("http://any/moved/" + status, { method: "POST", body: "sent", redirect });
+        return [response.status, response.url, response.redirected, await response.text()]; }))`,
+    unfollowed: `Promise.all([env.USERS.fetch("http://any/moved/302?loop"), env.USERS.fetch("http://any/moved/307", { method: "POST", body: new Blob(["a"]).stream() })]
+        .map((p) => p.catch((e) => e.name)))`,
     cycle: '(await env.USERS.fetch("http://any/back")).json()',
     fetchApi: `[new Response("", { status: 204 }).status, new Response("", { status: 404 }).statusText, new Headers({ a: "日" }).get("a"), new Request("http://a/", { method: "patch" }).method,
         new Request(new Request("http://a/", { cf: { cacheTtl: 5 } })).cf, Object.fromEntries(request.headers).host, request.headers.get("cf-connecting-ip")]`,
+    length: '[request.headers.get("content-length"), Object.fromEntries(request.headers)["content-length"]]',
     utf8: 'new Response(request.headers.get("x-note"), { headers: { "x-note": "é日" } })',
     gzip: 'new Response("plain", { headers: { "content-encoding": "gzip" } })',
     manual: 'new Response(new Response("packed").body.pipeThrough(new CompressionStream("gzip")), { encodeBody: "manual", headers: { "content-encoding": "gzip" } })',
@@ -80,7 +86,12 @@ const apiProject = (upstream) => ({
     'users/wrangler.toml': 'name = "users"\nmain = "index.js"\ncompatibility_date = "2026-04-01"\nvars.OWN = 1\nservices = [{ binding = "API", service = "api" }]\n',
     'users/index.js': `import { WorkerEntrypoint } from "cloudflare:workers";
         export class Admin extends WorkerEntrypoint { fetch() { return Response.json([this.ctx.props, this.env.OWN]); } }
-        export default { fetch: async (q, env) => q.url.endsWith("/back") ? env.API.fetch("http://api/url") : Response.json([q.method, q.url, await q.text(), env.OWN, env.OPEN]) };`,
+        export default { async fetch(q, env) {
+            const [, status, loops] = /moved.(...)(.loop)?/.exec(q.url) ?? [];
+            const text = await q.text();
+            if (status) return new Response(null, { status: Number(status), headers: { location: loops ? q.url : "/new" } });
+            return q.url.endsWith("/back") ? env.API.fetch("http://api/url") : Response.json([q.method, q.url, q.redirect, text, env.OWN, env.OPEN]);
+        } };`,
 });
 
 async function echo(req, res) {
@@ -93,7 +104,7 @@ test('variables, bundling, KV, service bindings and the Fetch API', (t) => withU
     assert.match(dev.output, /yaml: live/);
     const headers = { 'accept-encoding': 'gzip', 'x-note': Buffer.from('é').toString('latin1') };
     const post = { method: 'POST', body: 'body' };
-    const requests = [...Object.keys(CASES).map((name) => [`/${name}`, { headers }]), '/gzip', '/shared', ['/proxy', post], ['/forward', post], '/url/https://a.example/@b%2Fc?d=%20'];
+    const requests = [...Object.keys(CASES).map((name) => [`/${name}`, { headers }]), '/gzip', '/shared', ['/length', post], ['/proxy', post], ['/forward', post], '/url/https://a.example/@b%2Fc?d=%20'];
     assert.equal((await differences(dev, miniflare, requests)).join('\n'), '');
 }));
 
@@ -136,11 +147,12 @@ test('assets', async (t) => {
         'public/.assetsignore': '*.map\n',
         'public/_headers': '/*\n  X-Note: all\n/docs/:name\n  X-Note: :name\n/app.css\n  ! X-Note\n',
         'public/_redirects': '# moved\n/old /about 301\n/style /app.css 200\n/blog/:year/* https://blog.example/:splat?y=:year\n',
-        'index.js': 'export default { fetch: (q, env) => q.url.includes("/via/") ? env.FILES.fetch(q.url.replace("/via", ""), q) : new Response("worker") };',
+        'index.js': 'export default { fetch: (q, env) => q.url.includes("/via/") ? env.FILES.fetch(q.url.replace("/via", ""), q.url.endsWith("?follow") ? {} : q) : new Response("worker") };',
     });
     const dev = await startDev(t, dir);
     assert.match(dev.output, /yaml: live/);
-    const requests = [...PATHS, ...PATHS.map((path) => `/via${path}`), ['/none', { headers: { 'sec-fetch-mode': 'navigate' } }], ['/app.css', { method: 'HEAD' }], ['/app.css', { method: 'DELETE' }]];
+    const requests = [...PATHS, ...PATHS.map((path) => `/via${path}`), '/via/index.html?follow', '/via/old?follow',
+        ['/none', { headers: { 'sec-fetch-mode': 'navigate' } }], ['/app.css', { method: 'HEAD' }], ['/app.css', { method: 'DELETE' }]];
     const found = [];
     for (const name of names) found.push(...await differences(dev, await startMiniflare(t, [join(dir, `wrangler.${name}.json`)]), requests, `${name}.localhost`));
     assert.equal(found.join('\n'), '');
