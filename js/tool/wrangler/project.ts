@@ -114,6 +114,7 @@ export class Project {
     #bindAssets(assets: Section): void {
         const folder = join(this.#folder, assets.required("directory"));
         const root = join(this.context.folder, folder);
+        if (join(this.context.folder, this.file).startsWith(`${root}/`)) assets.fail("directory", "must not contain the wrangler file: move the assets to a folder such as public");
         this.#bind(assets, readAssets(this.settings, folder, this.context.disk), (this.main && assets.text("binding")) ?? "ASSETS");
         this.staticPolicy = { root, cacheControl: REVALIDATE, htmlCacheControl: REVALIDATE };
         if (this.context.options.command === "apply") this.warn(`assets are not uploaded: each node needs them in ${root}, which proxy.static_dirs must allow`);

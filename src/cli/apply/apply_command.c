@@ -38,6 +38,7 @@ static enum exit_status run(struct global_options *g, char **args)
                                    .max_deletes = in.max_deletes,
                                    .watch_ns = in.watch_ns,
                                    .keeps_fallback = in.is_project,
+                                   .shares_listeners = in.is_lone_project,
                                    .dry_run = in.dry_run};
         status = plan_run(&r);
     }

@@ -4,6 +4,7 @@
 #include "cli/apply/offline_config.h"
 #include "cli/apply/plan_credentials.h"
 #include "cli/apply/plan_input.h"
+#include "cli/apply/plan_listeners.h"
 #include "cli/apply/plan_omitted.h"
 #include "cli/apply/plan_sites.h"
 #include "cli/apply/plan_takeover.h"
@@ -35,6 +36,8 @@ static enum exit_status show_diff(const struct global_options *g, const struct p
     struct client *c = client_create(&t, g->verbose);
     struct plan_sites sites = {.body = in->body, .origins = in->origins, .ns = t.ns};
     status = plan_sites_close(c, &sites);
+    if (status == EXIT_STATUS_OK && in->is_lone_project)
+        plan_listeners_share(c, in->body);
     if (status == EXIT_STATUS_OK)
         status = api_call_plan(c, "/api/v1/plan", t.ns, in->body, in->origins, &response);
     json_t *plan = json_object_get(response.json, "data");

@@ -49,6 +49,7 @@ static enum exit_status compare_with_server(struct plan *p)
                                    .body = in.body,
                                    .variables = in.variables,
                                    .origins = in.origins,
+                                   .shares_listeners = in.is_lone_project,
                                    .dry_run = true};
         (void)json_object_update_new(p->effects.input,
                                      json_pack("{s:O, s:O, s:O}", "body", in.body, "variables",

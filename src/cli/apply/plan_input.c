@@ -269,6 +269,7 @@ enum exit_status plan_input_read(struct plan_input *in, struct global_options *g
     if (status == EXIT_STATUS_OK && !in->help_shown)
         status = read_paths(in, &paths);
     vec_finish(&paths);
+    in->is_lone_project = in->is_project && in->files == 1;
     if (in->exact_files > 0 && in->exact_files == in->files)
         (void)json_object_set_new(in->body, "exact", json_true());
     if (status == EXIT_STATUS_OK && !in->help_shown)

@@ -63,6 +63,7 @@ struct plan_input {
     bool sets_differ;     /* the files name different sets */
     int adopt_option;     /* PLAN_INPUT_ADOPT or PLAN_INPUT_TAKE_OVER once given, else 0 */
     bool is_project;      /* one of the files is a wrangler file */
+    bool is_lone_project; /* and there is no other file */
     bool help_shown;      /* the help was printed; do nothing else */
     bool dry_run;         /* --dry-run */
     int64_t watch_ns;     /* --watch; 0: none */

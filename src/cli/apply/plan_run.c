@@ -4,6 +4,7 @@
 #include "cli/apply/plan_credentials.h"
 #include "cli/apply/plan_effects.h"
 #include "cli/apply/plan_fallback.h"
+#include "cli/apply/plan_listeners.h"
 #include "cli/apply/plan_omitted.h"
 #include "cli/apply/plan_sites.h"
 #include "cli/apply/plan_takeover.h"
@@ -75,6 +76,8 @@ static enum exit_status request_checked_plan(const struct plan_run *r, struct cl
 {
     struct plan_sites sites = {.body = r->body, .origins = r->origins, .ns = ns};
     enum exit_status status = plan_sites_close(c, &sites);
+    if (status == EXIT_STATUS_OK && r->shares_listeners)
+        plan_listeners_share(c, r->body);
     if (status == EXIT_STATUS_OK)
         status = request_plan(r, c, ns, ret);
     if (status == EXIT_STATUS_OK) {

@@ -18,6 +18,7 @@ struct plan_run {
     uint64_t max_deletes;  /* limit when there is no confirmation prompt */
     int64_t watch_ns;      /* cli/apply/apply_watch.h; 0: no watch */
     bool keeps_fallback;   /* see plan_fallback.h */
+    bool shares_listeners; /* see plan_listeners.h */
     bool dry_run;          /* only shows the plan */
     bool all_namespaces;   /* covers all namespaces, regardless of the context */
 };

@@ -10,7 +10,8 @@ import { freePort, request, until, withGateway } from '../lib/gateway.mjs';
 import { npmProject, writeFiles } from '../lib/npm_project.mjs';
 
 const HEAD = 'name = "shop"\nmain = "index.js"\n';
-const responding = (code) => `export default { fetch: async (q, env) => Response.json(${code}), scheduled() {} };`;
+const CRON = '0 3 * * 1,2-6/2';
+const responding = (code) => `export default { fetch: async (q, env) => Response.json(${code}), scheduled({ cron }) { if (cron !== "${CRON}") throw new Error(cron); } };`;
 
 test('dev follows .dev.vars and new assets, and keeps KV data', async (t) => {
     const dir = npmProject(t, {
@@ -38,6 +39,7 @@ test('check names what cannot work', async (t) => {
     for (const [text, expected, ...args] of [
         ['d1_databases = [{ binding = "DB" }]\ndurable_objects.bindings = [{ name = "ROOMS" }]\nfuture.binding = "NEW"', /support D1 \(DB\).*Durable Objects \(ROOMS\).*future: .*\(NEW\)/],
         ['[assets]\ndirectory = "public"\nrun_worker_frist = true', /assets\.run_worker_frist: unknown key/],
+        ['assets.directory = "."', /assets\.directory: must not contain the wrangler file/],
         ['run_worker_first = true', /run_worker_first: unknown key, which may affect routing/],
         ['[env.live]', /no environment "life"; the file has live/, '--env', 'life'],
         ['vars = {', /wrangler\.toml: line 3/],
@@ -51,7 +53,7 @@ test('check names what cannot work', async (t) => {
 
 test('apply needs a host, uses a namespace of its own, and leaves other hosts alone', (t) => withGateway({ workers: 1 }, async (gateway) => {
     const dir = npmProject(t, {
-        'wrangler.toml': `${HEAD}triggers.crons = ["0 3 * * 1,2-6/2"]\n[env.live]\nvars.N = 1\nroutes = ["http://shop.test/api/*", "http://shop.test/v*"]`,
+        'wrangler.toml': `${HEAD}triggers.crons = ["${CRON}"]\n[env.live]\nvars.N = 1\nroutes = ["http://shop.test/api/*", "http://shop.test/v*"]`,
         'index.js': responding('env'), '.dev.vars': 'TOKEN=local',
     });
     const run = (...args) => dgate(dir, args, { env: { DGATE_ADMIN_API: gateway.adminUrl } });
@@ -60,11 +62,25 @@ test('apply needs a host, uses a namespace of its own, and leaves other hosts al
     assert.match((await run('apply')).stderr, /needs a host/);
     assert.match((await run('apply', '--host', 'http://shop.test', '-n', 'default')).stderr, /would no longer serve the other hosts/);
     assert.match((await run('apply', '--env', 'live')).stderr, /applied/);
+    assert.match((await run('apply', '--host', 'http://shop.test')).stderr, /namespace shop-live serves shop\.test/);
     assert.deepEqual([(await get('shop.test', '/api/a')).json, (await get('shop.test', '/v1/a')).json, (await get('shop.test', '/a')).status], [{ N: 1 }, { N: 1 }, 404]);
     assert.equal((await get('other.test', '/api/a')).text, 'old');
     assert.deepEqual((await gateway.admin('GET', '/api/v1/module/shop-live/shop-live')).json.data.schedules, ['0 3 * * 0,1-5/2']);
     assert.equal((await run('diff', '--env', 'live')).status, 0);
+    assert.match((await run('module', 'run', 'shop-live', '-n', 'shop-live')).stdout, /succeeded/);
 }));
+
+test('two projects share the listener of a port', async (t) => {
+    const port = await freePort();
+    await withGateway({ workers: 1, proxy: { listener_ports: [String(port)] } }, async (gateway) => {
+        const dir = npmProject(t, { 'wrangler.toml': `${HEAD}env.a.vars.N = "a"\nenv.b.vars.N = "b"`, 'index.js': responding('env.N') });
+        for (const [command, name] of [['apply', 'a'], ['apply', 'b'], ['diff', 'a'], ['diff', 'b']]) {
+            const { status, stderr } = await dgate(dir, [command, '--prune', '--env', name, '--host', `http://${name}.test:${port}`], { env: { DGATE_ADMIN_API: gateway.adminUrl } });
+            assert.equal(status, 0, stderr);
+            await until('the Worker responds', () => request(`http://127.0.0.1:${port}`, { headers: { host: `${name}.test` } }).then(({ json }) => json === name, () => false));
+        }
+    });
+});
 
 test('a site guards the assets, and a reload keeps the environment of run', async (t) => {
     const port = await freePort();
