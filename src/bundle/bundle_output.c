@@ -13,6 +13,7 @@
 #include "bundle/source_map.h"
 #include "codec/base64.h"
 #include "codec/json/json.h"
+#include "codec/url.h"
 #include "config/file_text.h"
 #include "model/modules/module_source.h"
 
@@ -201,7 +202,12 @@ bool bundle_output_check_inputs(const struct bundle_job *j, size_t *ret_count)
  * source is a URL, relative to the scratch folder. */
 static json_t *source_name(const struct bundle_job *j, const char *source, bool *ret_is_package)
 {
-    char *path = project_join(j->scratch, source);
+    struct buf file;
+    buf_init(&file, OUTPUT_MAX);
+    const bool is_decoded =
+        url_decode(&file, str_of(source), false) && buf_add(&file, (struct str){"", 1});
+    char *path = project_join(j->scratch, is_decoded ? buf_str(&file).p : source);
+    buf_finish(&file);
     const char *own = project_below(j->root, path);
     const char *package = strstr(own != NULL ? own : path, PACKAGES);
     const char *name = own != NULL ? own : package;

@@ -23,7 +23,7 @@ routes:
   - {name: again, paths: [/again], modules: [plain]}
   - {name: lowered, namespace: other, paths: [/], modules: [lowered]}
 `,
-    'src/app.ts': `import { greet } from "./my lib/greet";
+    'src/app.ts': `import { greet } from "./my büro/greet";
 const seen = new Map<string, number>([["a", 1]]);
 export default { async fetch(request: Request) {
     let who: string = new URL(request.url).search;
@@ -32,7 +32,7 @@ export default { async fetch(request: Request) {
     console.log("greeted", seen.size);
     return new Response(text);
 } };`,
-    'src/my lib/greet.ts': `export function greet(name: string): string {
+    'src/my büro/greet.ts': `export function greet(name: string): string {
     if (name === "?nobody") throw new RangeError("no name");
     return "hello " + name;
 }`,
@@ -118,7 +118,7 @@ test('dgate dev --inspect', async (t) => {
 
     await session('breakpoints hold after a save, and in a new worker', async (c) => {
         const { breakpointId } = await c.breakAt('greet.ts', 3);
-        const saves = [{ 'src/my lib/greet.ts': FILES['src/my lib/greet.ts'].replace('hello', 'hi') }, { 'dgate.yaml': `${FILES['dgate.yaml']}limits: {module_cpu_ms: 77}` }];
+        const saves = [{ 'src/my büro/greet.ts': FILES['src/my büro/greet.ts'].replace('hello', 'hi') }, { 'dgate.yaml': `${FILES['dgate.yaml']}limits: {module_cpu_ms: 77}` }];
         let response = get('/app?');
         await c.paused();
         for (const files of saves) {
