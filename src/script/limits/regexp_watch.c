@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <limits.h>
 #include <signal.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 #include <time.h>
 #include <ucontext.h>
@@ -23,6 +24,8 @@ enum {
     /* The interpreter also gives up when its stack has more than 100 MiB, which may take less time. */
     SUSPECT_STACK_BYTES = 64 * 1024 * 1024,
     LONG_SUBJECT = 16 * 1024,
+    /* A plain search of a long subject takes time too. The interpreter's 100 million steps take more. */
+    SUSPECT_SEARCH_MS = 500,
 };
 
 uintptr_t jsc_code_start(void) __asm__("_ZN3JSC36startOfFixedExecutableMemoryPoolImplEv")
@@ -42,6 +45,14 @@ static struct {
 
 /* The engine's compiler threads match patterns too. */
 static _Thread_local volatile sig_atomic_t is_interpreting;
+static _Thread_local bool is_watched;
+
+/* Such a match trips the circuit breaker, whatever its result. */
+static bool exceeds_ceiling(void)
+{
+    const uint64_t ceiling_ms = watch.vm->limits.cpu_ceiling_ms;
+    return ceiling_ms > 0 && (uint64_t)watch.longest_ms > ceiling_ms;
+}
 
 static long touched_bytes(void)
 {
@@ -62,12 +73,18 @@ unsigned regexp_watch_interpret(void *pattern, uintptr_t subject, uintptr_t subj
     interpret_fn *interpret = (interpret_fn *)interpose_next(&original, INTERPRET);
     const bool is_long = (uint32_t)subject_shape >= LONG_SUBJECT;
     const long before = is_long ? touched_bytes() : 0;
+    const sig_atomic_t earlier_ms = is_watched ? watch.longest_ms : 0;
     is_interpreting = true;
     const unsigned offset = interpret(pattern, subject, subject_shape, start, output);
     is_interpreting = false;
-    if (is_long && offset == UINT_MAX && touched_bytes() - before >= SUSPECT_STACK_BYTES &&
-        watch.longest_ms == 0)
-        watch.longest_ms = REGEXP_WATCH_SUSPECT_MS;
+    const bool has_failed = offset == UINT_MAX;
+    if (is_long && has_failed && touched_bytes() - before >= SUSPECT_STACK_BYTES) {
+        watch.longest_ms = MAX(watch.longest_ms, REGEXP_WATCH_SUSPECT_MS);
+    } else if (is_watched && !exceeds_ceiling() &&
+               (!has_failed || (is_long && watch.match_ms < SUSPECT_SEARCH_MS))) {
+        watch.match_ms = 0; /* it was not cut off */
+        watch.longest_ms = earlier_ms;
+    }
     return offset;
 }
 
@@ -136,6 +153,7 @@ void regexp_watch_start(struct script_vm *vm)
     watch.code_start = jsc_code_start();
     watch.code_end = jsc_code_end();
     watch.vm = vm;
+    is_watched = true;
     (void)timer_settime(watch.timer, 0, &(struct itimerspec){interval, interval}, NULL);
 }
 
@@ -143,6 +161,7 @@ void regexp_watch_stop(const struct script_vm *vm)
 {
     if (watch.vm != vm)
         return;
+    is_watched = false;
     watch.vm = NULL;
     (void)timer_delete(watch.timer);
 }

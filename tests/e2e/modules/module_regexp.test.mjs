@@ -25,3 +25,10 @@ test('a match that the engine cuts off fails its request, within any CPU limit, 
         assert.equal((await ask('b', '192.0.2.2')).text, 'admitted');
         assert.equal(gateway.children('worker')[0].pid, pid);
     }));
+
+test('a slow search that finds its text is no cut-off', () =>
+    withGateway({ workers: 1, limits: { module_cpu_ms: 60000, hang_cpu_ms: 90000 } }, async (gateway) => {
+        await gateway.module('m', 'export const requestHandler = () => new Response(/(?<=token=)\\w+/.exec("lorem ipsum ".repeat(1e6) + "token=abc")[0]);');
+        await gateway.put('route', { name: 'm', paths: ['/'], methods: ['GET'], modules: ['m'] });
+        assert.equal((await gateway.proxy('/', { timeout: 120000 })).text, 'abc');
+    }));
