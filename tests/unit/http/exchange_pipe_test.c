@@ -51,8 +51,12 @@ static void on_done(struct exchange *x)
 
 static void own(struct owner *o, struct exchange *x)
 {
-    static const struct exchange_events events = {NULL,        on_head,  on_data, on_end,
-                                                  on_writable, on_reset, on_done};
+    static const struct exchange_events events = {.on_head = on_head,
+                                                  .on_data = on_data,
+                                                  .on_end = on_end,
+                                                  .on_writable = on_writable,
+                                                  .on_reset = on_reset,
+                                                  .on_done = on_done};
     o->x = x;
     x->events = &events;
     x->user = o;
