@@ -7,8 +7,10 @@ import http from 'node:http';
 import https from 'node:https';
 import net from 'node:net';
 import { join } from 'node:path';
-import { count, fault } from './ledger.mjs';
+import { fault } from './ledger.mjs';
 import { dribble, ignore, random } from './random.mjs';
+
+export const BULK_KINDS = ['download', 'stream', 'file'];
 
 const HOST = '127.0.0.1';
 const HANG_MS = 25000;
@@ -45,17 +47,19 @@ export class Bulk {
         for (const agent of Object.values(this.#agents)) agent.destroy();
     }
 
-    transfer(r) {
+    // Resolves to "whole", "aborted" or "rejected".
+    transfer(r, kind) {
         const name = `${r.below(2e6)}-${r.pick(SIZES)}-${++this.#serial}`;
-        if (r.odds(0.5)) return this.#get(r, 'download', name, ignore);
-        return r.odds(0.5) ? this.#file(r, name) : this.#stream(r, name);
+        if (kind === 'download') return this.#get(r, kind, name, ignore);
+        return kind === 'file' ? this.#file(r, name) : this.#stream(r, name);
     }
 
     async #file(r, name) {
         const path = join(this.#world.files, name);
         writeFileSync(path, bodyOf(name));
-        await this.#get(r, 'file', name, () => r.odds(0.4) && truncateSync(path, r.below(bodyOf(name).length)));
+        const outcome = await this.#get(r, 'file', name, () => r.odds(0.4) && truncateSync(path, r.below(bodyOf(name).length)));
         rmSync(path);
+        return outcome;
     }
 
     async #get(r, kind, name, onHead) {
@@ -65,9 +69,12 @@ export class Bulk {
         out.on('error', ignore).on('finish', () => halfCloses && out.socket.end());
         this.#watch(out, kind);
         const [response] = await once(out, 'response').catch(() => []);
-        if (response?.statusCode !== 200) return void out.destroy();
+        if (response?.statusCode !== 200) {
+            out.destroy();
+            return 'rejected';
+        }
         onHead();
-        await this.#compare(r, response, kind, name);
+        return this.#compare(r, response, kind, name);
     }
 
     #stream(r, name) {
@@ -100,8 +107,8 @@ export class Bulk {
             setTimeout(() => stream.resume(), r.below(80));
         });
         await new Promise((done) => stream.on('close', done));
-        count(`bulk ${kind} ${at === body.length ? 'whole' : 'aborted'}`);
         // A read that overlaps a truncation may return zeros, and the response is then aborted.
         if (wrong && (kind !== 'file' || at >= body.length)) fault('a bulk transfer has wrong bytes', { kind, name, wrong, received: at });
+        return at === body.length ? 'whole' : 'aborted';
     }
 }

@@ -4,7 +4,7 @@
 //   [SEED=1] [DURATION=60 | EXCHANGES=N] [CLIENTS=16] [HTTP3=1] node tests/combination/run.mjs
 import { readFileSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Bulk } from './bulk.mjs';
+import { Bulk, BULK_KINDS } from './bulk.mjs';
 import { CHANGES } from './changes.mjs';
 import { Clients } from './clients.mjs';
 import { FEATURES, GUARDS, SERVICE_OPTIONS, TARGETS } from './features.mjs';
@@ -56,12 +56,14 @@ async function tryEachFeature() {
     }
 }
 
+const transfer = async (own, kind) => count(`bulk ${kind} ${await bulk.transfer(own, kind)}`);
+
 async function runClient(own, isOver) {
     while (!isOver()) {
         exchanges++;
         const slot = own.pick(SLOTS);
         if (own.odds(0.04)) await clients[own.pick(['tcp', 'tunnel'])](own);
-        else if (own.odds(0.05)) await bulk.transfer(own);
+        else if (own.odds(0.05)) await transfer(own, own.pick(BULK_KINDS));
         else if (own.odds(0.08)) await clients[own.pick(['webSocket', 'messages'])](own, slot);
         else for (const name of (await clients.exchange(own, slot)).acted) count(name, acted);
         await sleep(1); // connections to a deleted listener fail at once
@@ -88,6 +90,8 @@ async function rest(baseline) {
     // A handler's subrequest may meet another guard, or a loop.
     for (const slot of SLOTS.filter(({ name }) => !world.routes.get(name).features.includes('fetchRoute')))
         await expectSuccess('a route does not recover', slot, (exchange) => exchange.succeeded);
+    for (const kind of BULK_KINDS)
+        await eventually('a bulk transfer does not recover', async () => await bulk.transfer(r, kind) !== 'whole' && kind, 10);
     clients.closeConnections();
     bulk.closeConnections();
     await checkGauges(world);
@@ -114,7 +118,7 @@ await stop();
 
 const unused = Object.keys(FEATURES).filter((name) => !acted[name]);
 if (EXCHANGES > 0 && unused.length > 0) fault('a feature is left out', unused);
-if (EXCHANGES > 0 && !['download', 'stream', 'file'].every((kind) => counts[`bulk ${kind} whole`])) fault('a kind of bulk transfer never succeeds', counts);
+if (EXCHANGES > 0 && !BULK_KINDS.every((kind) => counts[`bulk ${kind} whole`])) fault('a kind of bulk transfer never succeeds', counts);
 if (world.hasHttp3 && !counts['HTTP/3 whole']) fault('no exchange uses HTTP/3', counts);
 const [rarest] = Object.entries(acted).sort((a, b) => a[1] - b[1]);
 console.log(`outcomes: ${JSON.stringify(counts)}`);

@@ -123,7 +123,7 @@ export class World {
         await this.putTcp(r);
         await this.put('listener/tunnel', { port: this.ports.tunnel, protocol: 'tls', tlsMode: 'terminate', alpn: ['echo'], cert, key, namespaces: ['default'], proxyProtocol: 'on', trustedProxies: ['127.0.0.1'] });
         await this.put('service/tunnel', { urls: [this.upstreams.tcp] });
-        await this.put('route/tunnel', { listeners: ['tunnel'], service: 'tunnel', skipModules: ['shared', 'middleware'], policies: { access: { allow: ['192.0.2.0/24'] } } });
+        await this.put('route/tunnel', { listeners: ['tunnel'], service: 'tunnel', skipModules: ['shared', 'middleware'], policies: { quota: false, access: { allow: ['192.0.2.0/24'] } } });
     }
 
     async #addCallers(r) {
@@ -252,6 +252,7 @@ export class World {
     async putTcp(r) {
         await this.putListener(r, 'tcp');
         await this.put('service/tcp', { urls: [this.upstreams.tcp], ...r.some(0.4, { balance: 'least_conn', idleTimeout: '300ms', healthConnect: true }) });
-        await this.put('route/tcp', { listeners: ['tcp'], service: 'tcp', skipModules: ['shared', 'middleware'], ...r.some(0.4, { maxConcurrent: 3, totalTimeout: '200ms' }) });
+        // An inherited quota would close the route.
+        await this.put('route/tcp', { listeners: ['tcp'], service: 'tcp', policies: { quota: false }, skipModules: ['shared', 'middleware'], ...r.some(0.4, { maxConcurrent: 3, totalTimeout: '200ms' }) });
     }
 }
