@@ -149,7 +149,8 @@ size_t node_cache_item_max(const struct node_cache *c)
 void node_cache_attach(struct node_cache *c, void *memory, uint64_t bytes)
 {
     *c = view_of(memory, bytes);
-    c->spare = mem_alloc(node_cache_item_max(c) + sizeof(struct record) + ALIGN);
+    /* Not zeroed, so that it takes no memory until an eviction uses it. */
+    c->spare = mem_resize(NULL, node_cache_item_max(c) + sizeof(struct record) + ALIGN, 1);
 }
 
 void node_cache_detach(struct node_cache *c)
