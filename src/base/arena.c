@@ -10,7 +10,7 @@
 
 #include "base/mem.h"
 
-enum { CHUNK_SIZE = 4096 - 64, FREE_LIST_MAX = 128 };
+enum { CHUNK_SIZE = 4096 - 64, FREE_LIST_MAX = 128, TIGHT_MAX = 2 * CHUNK_SIZE };
 
 struct arena_chunk {
     struct arena_chunk *next;
@@ -82,10 +82,18 @@ void arena_finish(struct arena *a)
     a->used = 0;
 }
 
+/* An arena that cannot fill a chunk takes only what it uses. If its limit is raised later, it
+ * continues so while it is small. */
+static bool is_tight(const struct arena *a)
+{
+    if (a->chunks == NULL)
+        return a->limit < CHUNK_SIZE;
+    return a->chunks->size < CHUNK_SIZE && a->used < TIGHT_MAX;
+}
+
 static struct arena_chunk *__attribute__((noinline)) add_chunk(struct arena *a, size_t size)
 {
-    /* An arena that cannot fill a chunk takes only what it uses. */
-    const bool dedicated = !MEM_RECYCLE || size > CHUNK_SIZE || a->limit < CHUNK_SIZE;
+    const bool dedicated = !MEM_RECYCLE || size > CHUNK_SIZE || is_tight(a);
     a->chunks = chunk_create(dedicated ? size : CHUNK_SIZE, a->chunks);
     return a->chunks;
 }

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+enum { SMALL_HEAD = 3968 }; /* less than an arena chunk */
+
 /* Returns an upper bound for the size of the head at the start of in, or 0 if it is incomplete.
  * Fast path: in nearly always ends with the empty line. */
 static size_t find_end(const struct http1_reader *r, struct str in)
@@ -56,4 +58,17 @@ enum http1_result h1_head_read(struct http1_reader *r, struct http_wire *w,
     if (result == HTTP1_DONE)
         http_wire_consume(w, used);
     return result;
+}
+
+void h1_head_compact(struct arena *a, struct http_head *head)
+{
+    struct arena small;
+    arena_init(&small, a->limit < SMALL_HEAD ? a->limit : SMALL_HEAD);
+    if (!http_head_copy(&small, head, head)) {
+        arena_finish(&small);
+        return;
+    }
+    small.limit = a->limit;
+    arena_finish(a);
+    *a = small;
 }

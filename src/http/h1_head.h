@@ -14,4 +14,8 @@ enum http1_result h1_head_read(struct http1_reader *r, struct http_wire *w,
                                const struct http1_error **error)
     __attribute__((warn_unused_result));
 
+/* For a tunnel, which keeps its heads for hours: replaces a by an arena without spare space, unless
+ * the head is large. Frees everything in a except the head, whose strings move. */
+void h1_head_compact(struct arena *a, struct http_head *head);
+
 #endif

@@ -177,10 +177,8 @@ uint32_t http_head_remove_id(struct http_headers *headers, enum http_header_id i
 
 static void copy_str(char **to, struct str *s)
 {
-    if (s->len == 0) {
-        *s = (struct str){0};
+    if (s->p == NULL)
         return;
-    }
     memcpy(*to, s->p, s->len);
     s->p = *to;
     *to += s->len;

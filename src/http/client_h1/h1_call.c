@@ -23,7 +23,7 @@
 #include "http/exchange_impl.h"
 #include "http/h1_head.h"
 
-enum { READS_PER_TURN = 4, SPARES_MAX = 256, LARGE_HEAD = 8000, SMALL_HEAD = 3072 };
+enum { READS_PER_TURN = 4, SPARES_MAX = 256, LARGE_HEAD = 8000 };
 
 enum step { STEP_WAIT, STEP_HEAD, STEP_BODY };
 
@@ -272,22 +272,9 @@ static enum turn step_wait(struct h1_call *c)
     return c->has_fault ? fail(c, c->fault, c->fault_detail) : PARKED;
 }
 
-/* A tunnel keeps its head for hours, so the head moves to an arena without spare space. */
-static void compact_head(struct h1_call *c)
-{
-    struct arena small;
-    arena_init(&small, SMALL_HEAD);
-    if (http_head_copy(&small, &c->head.head, &c->head.head)) {
-        arena_finish(&c->upgrade);
-        c->upgrade = small;
-    } else {
-        arena_finish(&small);
-    }
-}
-
 static void start_tunnel(struct h1_call *c)
 {
-    compact_head(c);
+    h1_head_compact(&c->upgrade, &c->head.head);
     c->tunnel = true;
     c->out.framing = HTTP1_TUNNEL;
     c->x.end_sent = false;

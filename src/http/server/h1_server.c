@@ -84,6 +84,8 @@ static enum http_conn_turn begin_exchange(struct h1_server *h)
     http_conn_set_client_info(c, &h->s.x);
     h->has_exchange = true;
     h->shut = false;
+    if (h->s.head.head.upgrade.len > 0)
+        h1_head_compact(&h->s.x.arena, &h->s.head.head);
     h1_exchange_begin(&h->s);
     h->step = H1_SERVER_EXCHANGE;
     http_conn_set_wait(c, HTTP_CONN_WAIT_NOTHING, 0);

@@ -41,17 +41,19 @@ test('a worker does not keep the resources of the file', async () => {
         assert.equal((await gateway.proxy('/r1999')).text, 'ok');
         await until('the worker has trimmed its heap', () => {
             const kib = (workerKib(gateway) - empty) / routes.length;
-            assert.ok(SANITIZED || kib < 1.5, `${kib} KiB per route`);
+            assert.ok(SANITIZED || kib < 0.9, `${kib} KiB per route`);
             return true;
         });
     });
 });
 
-test('an idle tunnel takes less than 9 KiB, and its response head may have any size', () => withGateway({ workers: 1 }, async (gateway) => {
+test('an idle tunnel takes less than 9 KiB, and its heads may have any size', () => withGateway({ workers: 1 }, async (gateway) => {
     const UPGRADE = 'Connection: Upgrade\r\nUpgrade: echo\r\n';
+    const BROWSER = Array.from({ length: 10 }, (_, i) => `X-${i}: ${'a'.repeat(i * 14)}\r\n`).join(''); // as many bytes and lines as one sends
     const sockets = [];
-    let cookie;
-    const upstream = net.createServer((socket) => socket.on('error', () => {}).once('data', () => {
+    let cookie, forwarded;
+    const upstream = net.createServer((socket) => socket.on('error', () => {}).once('data', (data) => {
+        forwarded = String(data);
         socket.write(`HTTP/1.1 101 Switching Protocols\r\n${UPGRADE}${cookie}\r\n`);
         socket.pipe(socket);
     }));
@@ -59,10 +61,12 @@ test('an idle tunnel takes less than 9 KiB, and its response head may have any s
         const socket = net.connect(gateway.proxyPort, '127.0.0.1').setEncoding('latin1');
         sockets.push(socket);
         cookie = `Set-Cookie: a=${'b'.repeat(size)}\r\n`;
-        socket.write(`GET / HTTP/1.1\r\nHost: localhost\r\n${UPGRADE}\r\n`);
+        const headers = `${BROWSER}Cookie: a=${'c'.repeat(size)}\r\n`;
+        socket.write(`GET / HTTP/1.1\r\nHost: localhost\r\n${headers}${UPGRADE}\r\n`);
         let head = '';
         while (!head.includes('\r\n\r\n')) head += await once(socket, 'data');
         assert.ok(head.startsWith('HTTP/1.1 101') && head.includes(cookie), head);
+        assert.ok(forwarded.includes(headers), forwarded);
         socket.write('x');
         assert.deepEqual(await once(socket, 'data'), ['x']);
     };

@@ -123,6 +123,21 @@ static void test_printf(void **state)
     arena_finish(&a);
 }
 
+static void test_raised_limit(void **state)
+{
+    (void)state;
+    struct arena a;
+    struct str first;
+    arena_init(&a, 16);
+    assert_true(arena_copy(&a, STR("first"), &first));
+    a.limit = 16000;
+    for (int i = 1; i < 1000; i++)
+        assert_non_null(arena_alloc(&a, 16));
+    assert_null(arena_alloc(&a, 1));
+    assert_str(first, "first");
+    arena_finish(&a);
+}
+
 static void alloc_nothing(void *arg)
 {
     (void)!arena_alloc(arg, 0);
@@ -146,6 +161,7 @@ int main(void)
         cmocka_unit_test(test_reuse_after_finish),
         cmocka_unit_test(test_copy),
         cmocka_unit_test(test_printf),
+        cmocka_unit_test(test_raised_limit),
         cmocka_unit_test(test_asserts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
