@@ -1,7 +1,7 @@
 // The Compose file of the Docker guide, on a real engine.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { readFileSync, rmSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import https from 'node:https';
 import test, { after, before } from 'node:test';
 import { request, temporaryDirectory, until } from '../e2e/lib/gateway.mjs';
@@ -40,21 +40,23 @@ test('one "up" serves both applications over HTTPS', async () => {
 });
 
 test('twenty start-then-stop replacements lose no request', async (t) => {
-    let old = await start('roll.localhost');
-    await served('roll.localhost', old);
+    let old = await compose('ps -q web');
+    writeFileSync(`${dir}/version.yaml`, 'services: { web: { environment: [VERSION] } }');
     const agent = new https.Agent({ keepAlive: true });
     const outcomes = [];
     let isDone = false;
     const post = async () => {
-        while (!isDone) outcomes.push(await visit('roll.localhost', { agent, method: 'POST', body: 'x' }).then((r) => r.status === 200 || r.text, String));
+        while (!isDone) outcomes.push(await visit('web.localhost', { agent, method: 'POST', body: 'x' }).then((r) => r.status === 200 || r.text, String));
     };
     const clients = [post(), post()];
     try {
         for (let i = 0; i < 20; i++) {
-            const next = await start('roll.localhost');
-            await served('roll.localhost', next);
+            await compose(`-f ${dir}/version.yaml up --detach --pull never --no-deps --no-recreate --scale web=2 web`, { VERSION: i });
+            const next = await docker('ps', '-lq');
+            await served('web.localhost', next);
             await docker('stop', old);
             assert.equal(await docker('wait', old), '0', 'its traffic ended, so it was not killed');
+            await docker('rm', old);
             old = next;
         }
     } finally {

@@ -11,7 +11,7 @@ const family = (pid) => [pid, ...childrenOf(pid).map((child) => child.pid)];
 async function measure(gateway, upstream) {
     const docker = await new MockDocker().listen(0);
     const start = (i) => docker.run(`app${i}`, {
-        'com.docker.compose.project': `project${i}`, 'org.opencontainers.image.description': 'x'.repeat(1500),
+        'com.docker.compose.project': `project${i}`, 'com.docker.compose.container-number': '1', 'org.opencontainers.image.description': 'x'.repeat(1500),
         ...(i % 2 ? { 'dgate.site': `http://app${i}.test` } : { 'traefik.enable': 'true', 'traefik.http.routers.app.rule': `Host(\`app${i}.test\`)` }),
     }, { port: Number(new URL(upstream).port), network: 'host' });
     const served = (i, status = 200) => until(`app${i} responds ${status}`, async () => (await gateway.proxy('/', { headers: { host: `app${i}.test` } })).status === status, 120000);

@@ -15,6 +15,14 @@ interface Counts {
 /** A domain has its certificate, and CAs limit the orders. So one without a container stays for a week. */
 const DOMAIN_KEEP_MS = 7 * 24 * 3600 * 1000;
 
+const STILL_USED = /^(service|collection|secret) [^/ ]+\/(\S+): (still used by [^;\n]+)/;
+/** What remains of a resource that others use. Docker reuses addresses, so a service gets a closed port. */
+const EMPTIED: Record<string, Fields> = {
+    service: { urls: ["http://127.0.0.1:1"] },
+    collection: { visibility: "private" },
+    secret: {},
+};
+
 function nameOf(item: Fields): string {
     return String(item.name ?? `${item.collection}/${item.id}`);
 }
@@ -41,6 +49,8 @@ export class Applier {
     #rejections = new WeakMap<Part, string>();
     /** The domains with ACME, by name. */
     #certified = new Map<string, { part: Part; usedAt: number }>();
+    /** They take the place of resources that cannot be deleted, by key. */
+    readonly #placeholders = new Map<string, { resources: Resources; problem: Problem }>();
 
     constructor(readonly admin: Admin) {}
 
@@ -48,6 +58,7 @@ export class Applier {
     reset(domains: Fields[]): void {
         this.#applied = undefined;
         this.#rejections = new WeakMap();
+        this.#placeholders.clear();
         const own = domains.filter((domain) => domain.acme && isFromLabels(domain));
         this.#certified = new Map(
             own.map(({ name, patterns, priority, tags }) => {
@@ -70,6 +81,8 @@ export class Applier {
                     const reason = part.problem ?? this.#rejections.get(part);
                     if (reason) problems.push({ container: part.container, message: `${part.title} is closed: ${reason}` });
                 }
+                for (const [key, { problem }] of this.#placeholders)
+                    if (!parts.some((part) => keysOf(part).includes(key))) problems.push(problem);
                 return parts;
             }
             this.#blame(parts, rejection);
@@ -113,15 +126,27 @@ export class Applier {
         try {
             const counts = this.admin.send<Counts>("POST", action, {
                 ...options,
-                ...merged(parts.map(({ resources }) => resources)),
+                ...merged([...(prune ? this.#placeholders.values() : []), ...parts].map(({ resources }) => resources)),
             });
             if (action === "apply" && counts.create + counts.update + counts.delete > 0)
                 log(`${counts.create} created, ${counts.update} changed, ${counts.delete} deleted`);
             return undefined;
         } catch (error) {
-            if (error instanceof Rejection) return error;
-            throw error;
+            if (!(error instanceof Rejection)) throw error;
+            return this.#addPlaceholder(error) ? this.#send(action, parts, prune) : error;
         }
+    }
+
+    /** Returns false if no new one would help. */
+    #addPlaceholder({ message }: Rejection): boolean {
+        const [, kind, name, users] = STILL_USED.exec(message) ?? [];
+        const key = `${kind}s ${name}`;
+        if (kind === undefined || this.#placeholders.has(key)) return false;
+        this.#placeholders.set(key, {
+            resources: { [`${kind}s`]: [{ name, ...EMPTIED[kind] }] },
+            problem: { container: "-", message: `${kind} ${name} has no container, but is ${users}` },
+        });
+        return true;
     }
 
     /** Marks at least one part as rejected, or throws. The new parts are the first suspects. */

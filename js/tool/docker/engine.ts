@@ -5,6 +5,7 @@ import { call, type DockerResponse, Outage } from "./host";
 interface Listed {
     Id: string;
     Names: string[] | null;
+    ImageID: string;
     Created: number;
     State: string;
     Status: string;
@@ -35,6 +36,8 @@ export interface Container {
     project: string;
     /** Of Compose, or the name. */
     service: string;
+    /** Changes with its image, or its settings in Compose. */
+    version: string;
     labels: [string, string][];
     /** "ready", or the words for another state. */
     state: string;
@@ -86,6 +89,9 @@ function storable(text: string): string {
 function containerOf(item: Listed, isStopping: boolean): Container {
     // "docker compose run" copies the labels of a service, but makes no replica.
     const labels = item.Labels?.["com.docker.compose.oneoff"] === "True" ? {} : (item.Labels ?? {});
+    // An image that Compose has built passes the project and the service on to any container.
+    const compose = (key: string): string | undefined =>
+        "com.docker.compose.container-number" in labels ? labels[`com.docker.compose.${key}`] : undefined;
     const name = item.Names?.find((path) => path.lastIndexOf("/") === 0)?.slice(1) ?? item.Id.slice(0, 12);
     const ports = (item.Ports ?? []).filter((port) => port.Type === "tcp");
     const own = Object.keys(labels).filter((key) => /^(traefik|dgate)\./i.test(key));
@@ -93,8 +99,9 @@ function containerOf(item: Listed, isStopping: boolean): Container {
         id: item.Id,
         name,
         created: item.Created,
-        project: storable(labels["com.docker.compose.project"] ?? ""),
-        service: storable(labels["com.docker.compose.service"] ?? name),
+        project: storable(compose("project") ?? ""),
+        service: storable(compose("service") ?? name),
+        version: [item.ImageID, compose("config-hash")].join(),
         labels: own.sort().map((key) => [storable(key), storable(labels[key])]),
         state: stateOf(item, isStopping),
         exposed: ports.map((port) => port.PrivatePort).sort((a, b) => a - b),

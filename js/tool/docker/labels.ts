@@ -1,7 +1,8 @@
 // What the labels of containers declare: routers with their replicas, and middlewares.
 import { groupBy } from "../import/model";
+import { attempt, Untranslatable } from "../import/report";
 import { check } from "../import/values";
-import type { Lookup } from "../traefik/middlewares";
+import { type Lookup, stepsOf } from "../traefik/middlewares";
 import { isTrue, Options } from "../traefik/options";
 import type { Container } from "./engine";
 import type { Problem } from "./status";
@@ -119,23 +120,30 @@ export class Declarations {
     /** flags are the tags of the namespace, whose middlewares have the suffix @file. */
     constructor(containers: Container[], flags: Options) {
         const leaders = new Set([...groupBy(containers, workloadOf).values()].map(newestReady));
-        const uses = containers.flatMap((container) =>
-            [...labelsOf(container).routers.keys()].map((key) => ({ key, container })),
-        );
-        this.routers = [...groupBy(uses, ({ key }) => key)].flatMap(([key, same]) => {
-            const replicas = same.map(({ container }) => container);
-            const owner: Container | undefined = newestReady(replicas.filter((container) => leaders.has(container)));
-            return owner ? [{ ...labelsOf(owner).routers.get(key)!, owner, replicas }] : [];
-        });
-        const ready = [...leaders].filter(({ state }) => state === "ready");
-        this.problems = ready.flatMap((container) =>
-            labelsOf(container).problems.map((message) => ({ container: container.name, message })),
-        );
         const definitions = [...leaders].flatMap((container) =>
             [...labelsOf(container).middlewares.keys()].map((name) => ({ name, container })),
         );
         this.#definers = groupBy(definitions, ({ name }) => name);
         this.#ofFile = flags.below("http.middlewares").sections();
+        const uses = containers.flatMap((container) =>
+            [...labelsOf(container).routers].map(([key, router]) => ({ key, router, container })),
+        );
+        const groups = groupBy(uses, ({ key, router, container }) => key + this.#middlewaresOf(router, container));
+        this.routers = [...groups.values()].flatMap((same) => {
+            const replicas = same.map(({ container }) => container);
+            const owner: Container | undefined = newestReady(replicas.filter((container) => leaders.has(container)));
+            return owner ? [{ ...same[replicas.indexOf(owner)].router, owner, replicas }] : [];
+        });
+        const ready = [...leaders].filter(({ state }) => state === "ready");
+        this.problems = ready.flatMap((container) =>
+            labelsOf(container).problems.map((message) => ({ container: container.name, message })),
+        );
+    }
+
+    /** Replicas must agree on what the names mean, or one would get requests past another's guard. */
+    #middlewaresOf({ options }: Declaration, container: Container): string {
+        const steps = attempt(() => stepsOf(options.list("middlewares"), this.lookup(container)));
+        return steps instanceof Untranslatable ? steps.reason : steps.map((step) => step.options.identity).join();
     }
 
     readonly #fileLookup: Lookup = (name) => this.lookup()(name.includes("@") ? name : `${name}@file`);
@@ -152,7 +160,7 @@ export class Declarations {
             const own = from && labelsOf(from).middlewares.get(name);
             if (own) return { options: own, lookup: this.lookup(from) };
             const all = this.#definers.get(name)!.map(({ container }) => container);
-            const near = all.filter(({ project }) => project === from?.project);
+            const near = all.filter(({ project }) => project !== "" && project === from?.project);
             const [first, ...others] = near.length > 0 ? near : all;
             const options = labelsOf(first).middlewares.get(name)!;
             const rival = others.find((other) => labelsOf(other).middlewares.get(name)!.identity !== options.identity);

@@ -1,12 +1,13 @@
 // Routers: for each declaration, the requests that it claims and what happens to them on each port.
-import type { Fields } from "../import/model";
+import { type Fields, groupBy } from "../import/model";
 import { attempt, Untranslatable } from "../import/report";
-import { present } from "../import/sites/yaml";
+import { listed, present } from "../import/sites/yaml";
 import { check } from "../import/values";
 import { type EntryPoint, listenerOf, type Port } from "../traefik/entry_points";
 import { about, type Effects, effectsOf, stepsOf } from "../traefik/middlewares";
 import { isTrue, type Options } from "../traefik/options";
 import { ANY, type Matches, readRule } from "../traefik/rule";
+import type { Container } from "./engine";
 import type { Resources } from "./host";
 import { type Declarations, type Declared, workloadOf } from "./labels";
 import type { Memo } from "./memo";
@@ -57,6 +58,11 @@ interface Draft {
     behaviors: Behavior[];
     target: Target;
     fields?: Fields;
+}
+
+interface Endpoint {
+    container: Container;
+    url: string;
 }
 
 const HTTP: Port = { number: 80, isTls: false };
@@ -206,7 +212,7 @@ function siteDraft({ name: address, options }: Declared, name: string, scope: Sc
     };
 }
 
-function endpointsOf({ replicas }: Declared, title: string, target: Target, scope: Scope): { name: string; url: string }[] {
+function endpointsOf({ replicas }: Declared, title: string, target: Target, scope: Scope): Endpoint[] {
     const isServed = replicas.some(({ state }) => state === "ready");
     return replicas.flatMap((container) => {
         const { name, state } = container;
@@ -215,10 +221,25 @@ function endpointsOf({ replicas }: Declared, title: string, target: Target, scop
             return [];
         }
         const url = attempt(() => scope.network.urlOf(container, target, scope.flags.get("providers.docker.network")));
-        if (!(url instanceof Untranslatable)) return [{ name, url }];
+        if (!(url instanceof Untranslatable)) return [{ container, url }];
         scope.report(name, `${title}: ${url.reason}`);
         return [];
     });
+}
+
+/**
+ * Returns those of older versions, once the newest has as many. Docker reports a stop signal only after sending it,
+ * which is too late for a request on its way.
+ */
+function replaced(endpoints: Endpoint[]): Endpoint[] {
+    return [...groupBy(endpoints, ({ container }) => container.project && container.service).values()].flatMap((all) => {
+        const older = all.filter(({ container }) => container.version !== all.at(-1)!.container.version);
+        return older.length <= all.length - older.length ? older : [];
+    });
+}
+
+function urlsOf(endpoints: Endpoint[]): string[] {
+    return [...new Set(endpoints.map(({ url }) => url))].sort();
 }
 
 /** serviceName is unique. Throws if the router claims no request. */
@@ -227,15 +248,19 @@ export function routerOf(declared: Declared, serviceName: string, scope: Scope):
     const claim = { name: declared.name, workload: workloadOf(declared.owner), ...draft.claim };
     const forwards = draft.behaviors.some((behavior) => "effects" in behavior || "site" in behavior);
     const endpoints = forwards ? endpointsOf(declared, titleOf(claim), draft.target, scope) : [];
-    const names = endpoints.map(({ name }) => name).sort();
+    const backups = replaced(endpoints);
+    for (const { container } of backups) scope.report(container.name, `${titleOf(claim)}: a newer version has replaced it`);
+    const current = endpoints.filter((endpoint) => !backups.includes(endpoint));
+    const names = current.map(({ container }) => container.name).sort();
     const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : "";
-    const urls = [...new Set(endpoints.map(({ url }) => url))].sort().slice(0, URLS_MAX);
+    const urls = urlsOf(current).slice(0, URLS_MAX);
+    const backupUrls = listed(urlsOf(backups.filter(({ url }) => !urls.includes(url))).slice(0, URLS_MAX - urls.length));
     return {
         claim,
         behaviors: draft.behaviors,
         source: names.slice(0, NAMES_SHOWN).join(", ") + more || declared.owner.name,
         // A container without a health check refuses connections at first, and must not stay ejected for that.
-        service: urls.length > 0 ? { ...draft.fields, name: serviceName, urls, failTimeout: "1s" } : undefined,
+        service: urls.length > 0 ? { ...draft.fields, name: serviceName, urls, backupUrls, failTimeout: "1s" } : undefined,
         preservesHost: isTrue(declared.service.get("loadbalancer.passhostheader") ?? "true"),
     };
 }

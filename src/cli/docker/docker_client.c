@@ -3,6 +3,7 @@
 #include <curl/curl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/buf.h"
 #include "base/mem.h"
@@ -23,7 +24,8 @@ struct docker_client {
     const char *socket; /* NULL: TCP */
     struct transfer request;
     struct transfer stream;
-    CURLM *multi; /* runs the stream */
+    CURLM *multi;    /* runs the stream */
+    bool is_refused; /* the last request got no connection */
 };
 
 static size_t on_body(const char *bytes, size_t size, size_t n, void *user)
@@ -77,6 +79,12 @@ void docker_client_destroy(struct docker_client *d)
     free(d);
 }
 
+bool docker_client_is_cut_off(const struct docker_client *d)
+{
+    struct stat st;
+    return d->socket != NULL && d->is_refused && stat(d->socket, &st) == 0 && st.st_nlink == 0;
+}
+
 static void prepare(const struct docker_client *d, struct transfer *t, const char *path)
 {
     const char *authority = d->socket != NULL ? "localhost" : d->host + strlen(TCP_SCHEME);
@@ -115,9 +123,10 @@ json_t *docker_client_get(struct docker_client *d, const char *path)
     long os_error = 0;
     prepare(d, &d->request, path);
     const CURLcode code = curl_easy_perform(d->request.easy);
+    d->is_refused = code == CURLE_COULDNT_CONNECT;
     if (code == CURLE_OK)
         return response_of(&d->request, d->request.body.len);
-    if (code == CURLE_COULDNT_CONNECT)
+    if (d->is_refused)
         (void)curl_easy_getinfo(d->request.easy, CURLINFO_OS_ERRNO, &os_error);
     return failure(d, os_error != 0 ? strerror((int)os_error) : curl_easy_strerror(code));
 }

@@ -5,12 +5,16 @@
 #define CLI_DOCKER_DOCKER_CLIENT_H
 
 #include <jansson.h>
+#include <stdbool.h>
 
 struct docker_client;
 
 /* host is unix://PATH or tcp://HOST:PORT, and is borrowed. Returns NULL for another form. */
 struct docker_client *docker_client_create(const char *host);
 void docker_client_destroy(struct docker_client *d);
+
+/* Returns true if the path is a mount of a deleted socket. It never leads to Docker's next one. */
+bool docker_client_is_cut_off(const struct docker_client *d);
 
 json_t *docker_client_get(struct docker_client *d, const char *path);
 

@@ -67,9 +67,14 @@ static void serve(struct docker_calls *c)
     FILE *calls = fdopen(ends[0], "r");
     if (calls == NULL)
         abort(); /* out of memory */
-    while ((len = getline(&line, &size, calls)) > 0 &&
-           respond(c, (struct str){line, (size_t)len}, ends[0]))
-        continue;
+    while ((len = getline(&line, &size, calls)) > 0) {
+        if (docker_client_is_cut_off(c->docker)) {
+            diag_error("Docker has deleted the mounted socket; restart this container");
+            break;
+        }
+        if (!respond(c, (struct str){line, (size_t)len}, ends[0]))
+            break;
+    }
     free(line);
     (void)fclose(calls);
     (void)sibling_wait(SIBLING_RUNTIME, child);

@@ -1,7 +1,7 @@
 // "dgate docker" with a mock of the engine. tests/docker has the tests with a real one.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readFileSync, rmSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, rmSync } from 'node:fs';
 import http from 'node:http';
 import { join } from 'node:path';
 import test, { after, before } from 'node:test';
@@ -53,7 +53,7 @@ const prefixed = (prefix, labels) => Object.fromEntries(Object.entries(labels).m
 const router = (name, rule, options = {}, middleware = {}) => ({
     'traefik.enable': 'true', ...prefixed(`traefik.http.routers.${name}.`, { rule, ...options }), ...prefixed('traefik.http.middlewares.m.', middleware),
 });
-const ofCompose = (project, service) => ({ 'com.docker.compose.project': project, 'com.docker.compose.service': service });
+const ofCompose = (project, service) => prefixed('com.docker.compose.', { project, service, 'container-number': '1' });
 
 // Returns once the provider has applied all earlier events.
 async function settle() {
@@ -106,6 +106,59 @@ test('replicas share a service, the newest labels win, and a stopping container 
     assert.equal((await visit('shop.test', LOGIN)).headers['x-note'], "a: 'b' #c");
     docker.remove(c);
     await responds('shop.test', 200);
+});
+
+test('a new version takes the requests before the old one stops, once it has as many containers', async () => {
+    const start = (name, version, more) => run(name, { ...ofCompose('roll', 'web'), 'com.docker.compose.config-hash': version, 'dgate.site': 'http://roll.test' }, more);
+    const all = [start('roll-1', 'a'), start('roll-2', 'a'), start('roll-3', 'b')];
+    await settle();
+    assert.deepEqual(await reached('roll.test'), new Set(all.map(addressOf)));
+    all.push(start('roll-4', 'b'));
+    await reports(/roll-1: .*a newer version has replaced it/);
+    assert.deepEqual(await reached('roll.test'), new Set(all.slice(2).map(addressOf)));
+    for (const container of all.splice(0, 3)) docker.remove(container);
+    all.push(start('roll-5', 'b', { ImageID: 'next', port: await freePort() }));
+    await reports(/roll-4: .*replaced/);
+    assert.deepEqual(await reached('roll.test'), new Set([addressOf(all[0])]), 'the old one serves until the new one listens');
+    for (const container of all) docker.remove(container);
+});
+
+test('a second container takes no guard from the first', async () => {
+    const guarded = (name) => router(name, `Host(\`two.test\`) && Path(\`/${name}\`)`, { middlewares: name });
+    const login = (name) => ({ 'traefik.enable': 'true', [`traefik.http.middlewares.${name}.basicauth.users`]: `admin:${HASH}` });
+    const open = (name) => ({ 'traefik.enable': 'true', [`traefik.http.middlewares.${name}.compress`]: 'true' });
+    const all = [
+        run('two', router('two', 'Host(`two.test`)')),
+        run('copied', { ...guarded('copied'), ...login('copied') }),
+        run('shadowed', guarded('shadowed')),
+        run('definer', { ...ofCompose('proxy', 'gateway'), ...login('shadowed') }),
+        run('built', { ...ofCompose('two', 'built'), ...guarded('built'), ...login('built') }),
+    ];
+    const statuses = () => settle().then(() => Promise.all(['copied', 'shadowed', 'built'].map(async (name) => (await visit(`two.test/${name}`)).status)));
+    assert.deepEqual(await statuses(), [401, 401, 401]);
+    all.push(run('copy', { ...guarded('copied'), ...open('copied') }), run('shadow', open('shadowed')));
+    all.push(run('same-image', prefixed('com.docker.compose.', { project: 'two', service: 'built' })));
+    assert.deepEqual(await statuses(), [401, 503, 401]);
+    for (const container of all) docker.remove(container);
+});
+
+test('a route that uses the resources of a removed container blocks no update', async () => {
+    const labels = { 'dgate.site': 'http://lent.test', 'dgate.auth.users.admin': HASH };
+    const lent = run('lent', labels);
+    await settle();
+    const { service, policies } = await admin('route/docker/site@lent.test');
+    for (const [name, more] of [['plain', {}], ['login', { policies }]])
+        await admin('route', 'PUT', { name, namespace: 'docker', hosts: ['near.test'], paths: [`/${name}`], methods: ['*'], service, ...more });
+    const statuses = () => settle().then(() => Promise.all(['near.test/plain', 'near.test/login', 'lent.test'].map(async (url) => (await visit(url, LOGIN)).status)));
+    docker.remove(lent);
+    assert.deepEqual(await statuses(), [502, 401, 503]);
+    await reports(/lent.test@docker has no container, but is still used by route/);
+    const again = run('lent', labels);
+    assert.deepEqual(await statuses(), [200, 200, 200]);
+    await restartProvider(() => docker.remove(again));
+    for (const name of ['plain', 'login']) await admin(`route/docker/${name}`, 'DELETE');
+    clock.advance(31);
+    await eventually('the service is deleted', async () => !(await admin(`service/docker/${service}`)));
 });
 
 test('middlewares apply, and their values are literal', async () => {
@@ -261,6 +314,17 @@ test('it rejects an open admin API, and an unknown kind of DOCKER_HOST', async (
         provider = startProvider(docker, open);
         await eventually('it says why', () => provider.log.includes('set admin.auth_method'));
     });
+});
+
+test('it exits when Docker deletes a mounted socket, so that its container gets the new one', async (t) => {
+    const O_PATH = 0o10000000; // holds on to the file, as a mount does
+    const engine = await new MockDocker().listen(`${socket}2`);
+    const fd = openSync(`${socket}2`, O_PATH);
+    t.after(() => closeSync(fd));
+    engine.close();
+    const env = { DGATE_ADMIN_TOKEN: ADMIN_KEY, DOCKER_HOST: `unix:///proc/${process.pid}/fd/${fd}` };
+    const { status, stderr } = await dgate(gateway.dir, ['docker', '--admin', gateway.adminUrl], { env });
+    assert.deepEqual([status, /deleted the mounted socket/.test(stderr)], [1, true]);
 });
 
 test('the guide shows the files that tests/docker runs', () => {
