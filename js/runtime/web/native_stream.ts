@@ -5,6 +5,7 @@ import { host, type Side } from "../host";
 import { keepForFetch } from "../request_end";
 import { BodyOrigin, lengths, origins } from "./body_origin";
 import { byteStream, isDisturbed, isStream, type Stream } from "./streams";
+import { wholeStreamOf } from "./whole_stream";
 
 const behind = new WeakMap<Stream, NativeStream>();
 
@@ -29,7 +30,7 @@ export class NativeStream {
 
     // Returns the length of an unread stream; -1: unknown.
     static lengthOf(content: unknown): number {
-        const declared = isStream(content) && !isDisturbed(content) ? lengths.get(content) : undefined;
+        const declared = isStream(content) && !isDisturbed(content) ? (lengths.get(content) ?? wholeStreamOf(content)?.byteLength) : undefined;
         return declared ?? NativeStream.of(content)?.length() ?? -1;
     }
 

@@ -2,6 +2,7 @@
 // a new one, and a real stream with its pump would cost more than the rest of the request. So the
 // body is a proxy, which creates the stream when code does more than pass it on.
 
+import { encode } from "../bytes";
 import { requireOwner } from "../current";
 import type { Stream } from "./streams";
 
@@ -54,6 +55,11 @@ export class WholeStream implements ProxyHandler<object> {
     // Returns true if nothing has read, locked or inspected the stream.
     get isUntouched(): boolean {
         return this.real === undefined && this.content !== undefined;
+    }
+
+    // Valid until the stream is read.
+    get byteLength(): number | undefined {
+        return typeof this.content === "string" ? encode(this.content).length : this.content?.length;
     }
 
     // Returns the content of an untouched stream, which is used from then on.

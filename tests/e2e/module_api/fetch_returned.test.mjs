@@ -33,6 +33,8 @@ const source = () => `
         later: (r) => scheduler.wait(30).then(() => r),
         read: async (r) => new Response(await r.arrayBuffer(), r),
         clone: (r) => r.clone(),
+        cloneText: async (r) => new Response(new Response("é" + await r.text()).body).clone(),
+        cloneBytes: async (r) => new Response(new Response(await r.arrayBuffer()).body).clone(),
         headers: (r) => Response.json([r.headers.get("content-encoding"), r.headers.get("content-length")]),
         fixed: (r) => new Response(fixed(r, 400000)),
         short: (r) => new Response(fixed(r, 400001)),
@@ -73,6 +75,13 @@ test('an unread body keeps its length and compression', async () => {
     }
     assert.equal((await get('/m/clone/large/plain')).headers['content-length'], '400000');
     assert.equal((await gateway.proxy('/m/direct/large/plain', { method: 'HEAD' })).headers['content-length'], '400000');
+});
+
+test('the stream of a body in memory keeps its length in a clone', async () => {
+    for (const [way, expected] of [['cloneText', `é${PLAIN.small}`], ['cloneBytes', `${PLAIN.small}`]]) {
+        const { headers, text } = await get(`/m/${way}/small/plain`);
+        assert.deepEqual([text, Number(headers['content-length'])], [expected, Buffer.byteLength(expected)], way);
+    }
 });
 
 test('modules, and clients without that coding, get the decoded body', async () => {
