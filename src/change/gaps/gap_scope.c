@@ -146,7 +146,7 @@ static json_t *describe_module(const struct model_resource *r, struct str name)
     json_t *handlers = json_object_get(compiled, "handlers");
     json_t *candidates = json_object_get(compiled, "guardExports");
     (void)name;
-    if (js == NULL)
+    if (r == NULL || js == NULL)
         return json_integer(0);
     if (r->module.is_worker) /* one with assets runs before the folder */
         return json_integer(GAP_SCOPE_WORKER | (has_assets(&r->module) ? 0 : GAP_SCOPE_PROGRAM));
