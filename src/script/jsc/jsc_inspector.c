@@ -37,7 +37,7 @@ static struct {
 
 static interpose_fn find(const char *symbol)
 {
-    _Atomic(interpose_fn) found = NULL;
+    _Atomic(interpose_fn) found = (interpose_fn)NULL;
     return interpose_next(&found, symbol);
 }
 
