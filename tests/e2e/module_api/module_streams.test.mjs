@@ -129,7 +129,7 @@ test('Content-Length without a body is that of GET, or not there', async () => {
         [handler('ctx.response().status(304).send()'), 'HEAD', undefined],
         [handler('return new Response("four")'), 'HEAD', '4'],
         [handler('ctx.response().send("four")'), 'HEAD', '4'],
-        [handler('return fetch("URL", { method: "HEAD" })'), 'HEAD', undefined],
+        [handler('return fetch("URL", { method: "HEAD" })'), 'HEAD', '5'],
         [handler('return new Response(null)'), 'GET', '0'],
         [modifier('u.headers.set("X-A", "b")'), 'HEAD', '5', { service: name }],
         [modifier('return new Response(null, u)'), 'HEAD', undefined, { service: name }],
