@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { BIN, request, until } from './gateway.mjs';
 
 export const DGATE = join(BIN, 'dgate');
-const environment = (env) => ({ PATH: process.env.PATH, HOME: '/nonexistent', NO_COLOR: '1', ...env });
+const environment = (env) => ({ PATH: process.env.PATH, ASAN_OPTIONS: process.env.ASAN_OPTIONS, HOME: '/nonexistent', NO_COLOR: '1', ...env });
 
 /** Resolves to {status, stdout, stderr}. The other options are those of execFile(). */
 export const dgate = (cwd, args, { env, program = DGATE, ...options } = {}) => new Promise((done) => {
