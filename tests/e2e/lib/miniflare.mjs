@@ -1,12 +1,11 @@
 // Runs Wrangler projects on Miniflare, with the options that Wrangler reads from their files.
 import { File } from 'node:buffer';
 import { dirname, join } from 'node:path';
-import { toUSVString } from 'node:util';
 import { buildSync } from 'esbuild';
+import './well_formed.mjs';
 
-// Their undici needs these, which Debian 12's Node.js 18 lacks.
+// Their undici needs File and toWellFormed(), which Debian 12's Node.js 18 lacks.
 globalThis.File ??= File;
-if (!''.toWellFormed) Object.defineProperty(String.prototype, 'toWellFormed', { value() { return toUSVString(this); } });
 
 Object.assign(process.env, { WRANGLER_SEND_METRICS: 'false', WRANGLER_WRITE_LOGS: 'false', WRANGLER_LOG: 'error' });
 const { Miniflare } = await import('miniflare');

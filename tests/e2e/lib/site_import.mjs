@@ -1,15 +1,11 @@
 // The code of "dgate import nginx|caddy" in this process, for tests that need thousands of imports.
 import { execFileSync } from 'node:child_process';
+import './well_formed.mjs';
 
 const input = 'export { Import } from "./js/tool/import/main"; export { parse } from "./js/tool/import/nginx/parser";';
 const code = execFileSync('node_modules/.bin/esbuild', ['--bundle', '--format=cjs', '--log-level=error'], { input, encoding: 'utf8' });
 const bundle = {};
 new Function('module', code)(bundle);
-
-// Node.js 18 lacks it.
-String.prototype.toWellFormed ??= function () {
-    return Buffer.from(String(this)).toString();
-};
 
 export const { parse } = bundle.exports;
 

@@ -3,15 +3,11 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { buildSync } from 'esbuild';
 import { seeded } from '../lib/seeded.mjs';
+import '../lib/well_formed.mjs';
 
 const bundle = {};
 new Function('module', buildSync({ entryPoints: ['js/tool/traefik/rule.ts'], bundle: true, format: 'cjs', write: false }).outputFiles[0].text)(bundle);
 const { acceptsHost, readRule } = bundle.exports;
-
-// Node.js 18 lacks it.
-String.prototype.toWellFormed ??= function () {
-    return Buffer.from(String(this)).toString();
-};
 
 const NAMES = ['Host', 'HostRegexp', 'Path', 'PathPrefix', 'PathRegexp', 'Method'];
 const PIECES = [...'/a.*+?^$|()[]{}\\%-é`"', 'a.test', '{id}', '{id:[0-9]+}', '(?i)', '(?P<n>a)', '{2,1}', '[z-a]', '\\d'];
