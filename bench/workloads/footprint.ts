@@ -1,4 +1,4 @@
-// What a side costs apart from requests: memory, idle CPU time and its start.
+// A side's footprint: memory, idle CPU time and startup time.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../../tests/e2e/lib/gateway.mjs';

@@ -27,7 +27,7 @@ function describeInner(value: unknown, seen: unknown[]): string {
     return cut(headline(value), INNER_TEXT_MAX) + details(value, INNER_FRAMES_MAX, seen);
 }
 
-// What follows the headline. A getter that throws ends it.
+// The stack, code and causes. A getter that throws ends the text.
 function details(error: Error, framesMax: number, seen: unknown[] = [error]): string {
     let text = "";
     try {

@@ -1,4 +1,4 @@
-// What the namespace has: the claims in the descriptions of the provider's routes, and the operator's routes and domains.
+// The namespace's stored state: the claims in the descriptions of the provider's routes, and the operator's routes and domains.
 import type { Fields } from "../import/model";
 import type { Claim, Router } from "./routers";
 

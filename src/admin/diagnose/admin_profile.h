@@ -9,7 +9,7 @@
 
 struct admin_request;
 
-/* What the API asks of server/jobs/profiler.h. */
+/* A request to server/jobs/profiler.h. */
 struct admin_profile_request {
     uint64_t duration_ms;
     bool (*includes)(void *user, struct str ns); /* "": samples outside of any module */

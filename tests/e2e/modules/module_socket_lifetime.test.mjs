@@ -1,4 +1,4 @@
-// What the end of a request does to sockets. tests/databases/lifetime.test.mjs has the same with real clients.
+// Socket lifetime at the end of a request. tests/databases/lifetime.test.mjs has the same with real clients.
 import assert from 'node:assert/strict';
 import test, { after, before } from 'node:test';
 import { Gateway, until } from '../lib/gateway.mjs';
