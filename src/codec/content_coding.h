@@ -10,7 +10,7 @@ struct content_coding;
 enum content_coding_result {
     CONTENT_CODING_MORE, /* needs more input */
     CONTENT_CODING_FULL, /* the output buffer is full: call again with the remaining input */
-    CONTENT_CODING_DONE, /* the stream has ended; trailing input is dropped */
+    CONTENT_CODING_DONE, /* the stream may end here; remaining input may be another member */
     CONTENT_CODING_BAD,  /* invalid data for this coding */
 };
 

@@ -61,6 +61,10 @@ export class NativeStream {
     // The next piece; undefined at the end.
     read(): Promise<ArrayBuffer | undefined> {
         if (this.#origin?.waiting !== undefined) return this.#origin.readLater(() => this.read());
+        return this.readChunk();
+    }
+
+    protected readChunk(): Promise<ArrayBuffer | undefined> {
         return this.#next(false) as Promise<ArrayBuffer | undefined>;
     }
 

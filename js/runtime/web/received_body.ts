@@ -37,7 +37,7 @@ export class ReceivedBody extends NativeStream {
         const id = host.bodyStream(this.handle, this.side);
         if (id === undefined) this.#buffered = host.bodyBytes(this.handle, this.side);
         else this.id = id;
-        if (decoder !== undefined && id !== undefined) this.#decoder = new BodyDecoder(decoder, () => super.read());
+        if (decoder !== undefined && id !== undefined) this.#decoder = new BodyDecoder(decoder, () => super.readChunk());
     }
 
     override ensureOpen(): void {
@@ -49,10 +49,10 @@ export class ReceivedBody extends NativeStream {
         if (!this.#opened && (this.#hasStream || next === this)) this.open();
     }
 
-    override async read(): Promise<ArrayBuffer | undefined> {
+    protected override async readChunk(): Promise<ArrayBuffer | undefined> {
         requireOwner(this.handle, "the body");
         this.ensureOpen();
-        if (this.id > 0) return this.#decoder?.next() ?? super.read();
+        if (this.id > 0) return this.#decoder?.next() ?? super.readChunk();
         const buffered = this.#buffered;
         this.#buffered = undefined;
         return buffered === undefined || buffered.byteLength === 0 ? undefined : buffered;

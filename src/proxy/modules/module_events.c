@@ -185,7 +185,7 @@ static bool decode(struct module_events *w)
     const enum content_coding_result result =
         content_coding_run(w->decoder, &in, out, DECODE_CHUNK, &produced);
     buf_added(&w->held, produced);
-    buf_consume(&w->coded, w->coded.len - (result == CONTENT_CODING_DONE ? 0 : in.len));
+    buf_consume(&w->coded, w->coded.len - in.len);
     count_bytes(w, (struct str){out, produced});
     redact_held(w, produced);
     w->has_more = result == CONTENT_CODING_FULL;

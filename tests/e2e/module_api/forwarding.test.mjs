@@ -176,7 +176,8 @@ test('events reach the client while the stream is open, also next to a module th
 
 test('an event past the body limit passes unseen and is counted', async () => {
     const text = `data: {"usage":{},"verdict":"drop","x":"${'x'.repeat(4 * BODY_MAX)}"}\n\ndata: {"usage":{}}`;
-    for (const way of [[[text]], [[gzipSync(text)], { 'Content-Encoding': 'gzip' }]]) {
+    const members = Buffer.concat([gzipSync(text.slice(0, 9)), gzipSync(text.slice(9))]);
+    for (const way of [[[text]], [[gzipSync(text)], { 'Content-Encoding': 'gzip' }], [[members], { 'Content-Encoding': 'gzip' }]]) {
         const { response, seen, events } = await watch(...way);
         assert.deepEqual([response.text === text, seen, events.count, events.unseen], [true, [{ usage: {} }], 2, 1]);
     }

@@ -53,6 +53,11 @@ const MODULES = {
                 ctx.waitUntil(new Response(copy).text());
                 return fetch(query.get('to'), { method: 'POST', body });
             } };`,
+    copy: `export default { async fetch(request, env, ctx) {
+               const response = await fetch(request);
+               ctx.waitUntil(response.clone().text().then(({ length }) => console.log('copied', length)));
+               return new Response(response.body);
+           } };`,
     relay: 'export default { fetch: async (request) => new Response(String((await (await fetch(request)).text()).length)) };',
     watch: `export const responseModifier = (ctx) => ctx.upstream().watchEvents({ member: 'usage', only: ['usage'], onEvent: (e) => console.log('used', e.usage.n) });`,
 };
@@ -314,6 +319,23 @@ describe('bodies that a program reads as a whole', { concurrency: 3 }, () => {
             assert.ok(received < SIZE / 2, `${received} bytes were forwarded`);
             end();
             assert.equal((await audited).text, String(SIZE));
+        });
+    });
+
+    for (const level of [0, 9]) test(`a response with gzip level ${level} stays whole while the read of its clone waits`, () => {
+        const text = 'abcdefghi\n'.repeat(150000);
+        // The wait begins in the first member, and the second one arrives during it.
+        const members = [text.slice(0, MIB), text.slice(MIB)].map((part) => gzipSync(part, { level }));
+        let upstream;
+        const handler = (req, res) => (upstream = res).setHeader('content-encoding', 'gzip').write(members[0]);
+        return withRoutes(['program', 'copy'], {}, handler, async (g) => {
+            const end = await fill(g, '/program');
+            const response = get(g, '/copy');
+            await counted(g, 'waited', 1);
+            upstream.end(members[1]);
+            end();
+            assert.ok((await response).text === text);
+            await g.logged(`copied ${text.length}`);
         });
     });
 
