@@ -55,8 +55,8 @@ async function errorOf(response: Response): Promise<ApiError> {
 // Responses with stored values, whose numbers must stay as they are. Others hold measurements.
 const STORED = /^(collection|document|domain|history|listener|module|namespace|rollback|route|service)([/?]|$)|^route-status\//;
 
-export async function call<T>(method: string, path: string, body?: unknown, headers?: Record<string, string>): Promise<ApiResponse<T> & { etag: string }> {
-    const response = await send(method, `api/v1/${path}`, body === undefined ? undefined : jsonText(body), headers);
+export async function call<T>(method: string, path: string, body?: unknown, headers?: Record<string, string>, abort?: AbortSignal): Promise<ApiResponse<T> & { etag: string }> {
+    const response = await send(method, `api/v1/${path}`, body === undefined ? undefined : jsonText(body), headers, abort);
     if (!response.ok) throw await errorOf(response);
     const text = await response.text();
     return { ...(STORED.test(path) ? parseJson<ApiResponse<T>>(text) : JSON.parse(text)), etag: response.headers.get('ETag') ?? '' };

@@ -2,7 +2,7 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { canWrite, message, type Fields } from './api.js';
 import { Activity } from './activity.js';
-import { check, examplePath, isRuntimeMissing, routeLink, run, withImports, type TestRequest, type RunResult, type Problem, type Source } from './module_test.js';
+import { check, examplePath, isBusy, isRuntimeMissing, routeLink, run, withImports, type TestRequest, type RunResult, type Problem, type Source } from './module_test.js';
 import { Code } from './code.js';
 import type { Editor, Diagnostic } from './editor.js';
 import { kindOf, nameOf, pathOf, namespaceOf } from './kinds.js';
@@ -34,23 +34,27 @@ function parseProblem(text: string): Problem {
 function useCheck(namespace: string, modules: Source[], api: string | undefined, enabled: boolean) {
     const [problems, setProblems] = useState<Problem[]>();
     const [state, setState] = useState('');
-    const generation = useRef(0);
     const text = JSON.stringify(modules);
     useEffect(() => {
-        const current = ++generation.current;
         if (!enabled) return;
-        const timer = setTimeout(async () => {
+        // The server runs only two checks at once, so an outdated one must make room.
+        const outdated = new AbortController();
+        const attempt = async (): Promise<void> => {
             setState('Checking …');
             try {
-                const found = await check(namespace, modules, api);
-                if (current !== generation.current) return;
-                setProblems(found);
+                setProblems(await check(namespace, modules, api, outdated.signal));
                 setState('');
             } catch (error) {
-                if (current === generation.current) setState(isRuntimeMissing(error) ? 'Type checking is unavailable: dgate-runtime is not installed.' : message(error));
+                if (outdated.signal.aborted) return;
+                if (isBusy(error)) timer = setTimeout(attempt, CHECK_DELAY_MS);
+                else setState(isRuntimeMissing(error) ? 'Type checking is unavailable: dgate-runtime is not installed.' : message(error));
             }
-        }, CHECK_DELAY_MS);
-        return () => clearTimeout(timer);
+        };
+        let timer = setTimeout(attempt, CHECK_DELAY_MS);
+        return () => {
+            clearTimeout(timer);
+            outdated.abort();
+        };
     }, [text, api, enabled]);
     return { problems, state };
 }

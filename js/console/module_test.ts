@@ -25,8 +25,8 @@ export function withImports(first: Source, others: Fields[]): Source[] {
     return found;
 }
 
-export const check = async (namespace: string, modules: Source[], moduleApi?: string) =>
-    (await call<{ problems: Problem[] }>('POST', `module-check?namespace=${encodeURIComponent(namespace)}`, { modules, moduleApi })).data.problems;
+export const check = async (namespace: string, modules: Source[], moduleApi: string | undefined, abort: AbortSignal) =>
+    (await call<{ problems: Problem[] }>('POST', `module-check?namespace=${encodeURIComponent(namespace)}`, { modules, moduleApi }, {}, abort)).data.problems;
 
 export interface TestRequest { method: string; path: string; headers: string; body: string }
 
@@ -51,5 +51,6 @@ export async function run(namespace: string, modules: Source[], input: TestReque
 /** Returns an example path that matches the pattern. */
 export const examplePath = (pattern: string) => pattern.replace(/\{\w+(?::[^}]*)?\}/g, '1').replace(/\*+$/, '') || '/';
 
+export const isBusy = (error: unknown): boolean => error instanceof ApiError && error.code === 'busy';
 export const isRuntimeMissing = (error: unknown) => error instanceof ApiError && error.code === 'runtime_not_installed';
 export const routeLink = (r: Fields) => `#/${pathOf(kindOf('route')!, r)}`;

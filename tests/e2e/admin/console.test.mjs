@@ -197,6 +197,22 @@ test('module editor: type errors at their line, a test run before saving, and th
     await close(page);
 });
 
+test('module editor: an edit cancels the running type check, and a busy server is asked again', { skip: missing }, async () => {
+    const page = await open('#/module/new');
+    const checks = [];
+    await page.route(/module-check/, (route) => checks.push(route));
+    await logIn(page);
+    await until('the sample is being checked', () => checks.length > 0, 60000);
+    const cancelled = page.waitForEvent('requestfailed', (request) => request === checks[0].request());
+    await write(page, page.getByRole('textbox', { name: /^Source of/ }), 'edited');
+    await cancelled;
+    const ofEdit = (n) => until(`check ${n} of the edit`, () => checks.filter((route) => route.request().postData().includes('edited'))[n], 60000);
+    await (await ofEdit(0)).fulfill({ status: 503, json: { code: 'busy', error: 'too many module checks or runs at once: try again' } });
+    await (await ofEdit(1)).fulfill({ json: { data: { problems: [{ line: 1, column: 2, text: 'unknown name' }] } } });
+    await page.getByRole('button', { name: '1:2' }).waitFor();
+    await close(page);
+});
+
 test('history with diffs and rollback, statistics, and documents', { skip: missing }, async () => {
     const upstream = `http://127.0.0.1:${gateway.testPort}`;
     await api('PUT', 'service/moved', { urls: [`${upstream}/old`], tags: [HOSTILE] });
