@@ -11,6 +11,7 @@
 #include "catalog/catalog_entry.h"
 #include "catalog/catalog_eviction.h"
 #include "catalog/catalog_handler.h"
+#include "catalog/catalog_identity.h"
 #include "catalog/catalog_index.h"
 #include "catalog/catalog_internal.h"
 #include "catalog/catalog_listeners.h"
@@ -38,6 +39,7 @@ struct ns_entry {
     struct hmap services;                         /* struct catalog_slot */
     struct hmap modules;                          /* struct catalog_slot */
     struct catalog_canaries canaries;
+    struct catalog_identity identity;
     struct hmap domains; /* struct domain */
     size_t mtls_domains; /* domains that use mTLS */
 };
@@ -120,6 +122,7 @@ static struct ns_entry *entry_get(struct catalog *c, struct str name)
         s->view.series.key = node_segment_series_key(c->options.node, NODE_SERIES_NAMESPACE, 0,
                                                      (struct str){0}, name);
     ilist_init(&s->built);
+    s->identity = (struct catalog_identity){.services = &s->services, .version = 1};
     hmap_add(&c->namespaces, &s->node, (struct str){s->name, name.len});
     if (str_eq(name, STR("default")))
         c->fallback = s;
@@ -138,6 +141,7 @@ static void entry_drop_if_empty(struct catalog *c, struct ns_entry *s)
     hmap_finish(&s->services);
     hmap_finish(&s->modules);
     vec_finish(&s->canaries);
+    catalog_identity_finish(&s->identity);
     hmap_finish(&s->domains);
     free(s->name);
     free(s);
@@ -227,6 +231,7 @@ static struct catalog_route *build_route(struct catalog_entry_owner *owner,
     struct catalog_route *r =
         catalog_route_create(resource, &s->services, &s->modules, c->options.node);
     r->canaries = &s->canaries;
+    r->identity.of_namespace = &s->identity;
     r->policy_table = c->options.policies;
     catalog_route_set_namespace(r, s->declared != NULL ? &s->declared->namespace : NULL);
     ilist_push(&s->built, &r->node);
@@ -238,6 +243,9 @@ static void detach_route(struct ns_entry *s, struct catalog_route *r)
 {
     ilist_remove(&r->node);
     catalog_eviction_remove(r);
+    if (r->refs > 1)
+        (void)catalog_identity_dropped(r); /* for the requests that still hold it */
+    r->identity.of_namespace = NULL;
     catalog_route_detach(r, &s->services, &s->modules);
 }
 
@@ -259,21 +267,23 @@ struct catalog_entry *catalog_create_entry(struct catalog *c, struct model_resou
 
 void catalog_note_added(struct catalog *c, const struct catalog_entry *e)
 {
-    if (e->details->reserving == NULL)
+    if (e->details->reserving == NULL && e->details->claims == NULL)
         return;
     struct ns_entry *s = entry_find(c, str_of(catalog_entry_ns(e)));
     catalog_reserved_add(&s->view.reserved, c->options.policies, e->details->reserving);
+    catalog_identity_count_claims(&s->identity, e->details->claims, 1);
 }
 
 void catalog_note_leaving(struct catalog *c, const struct catalog_entry *e)
 {
-    if (e->route == NULL && e->details->reserving == NULL)
+    if (e->route == NULL && e->details->reserving == NULL && e->details->claims == NULL)
         return;
     struct ns_entry *s = entry_find(c, str_of(catalog_entry_ns(e)));
     if (e->details->reserving != NULL)
         catalog_reserved_remove(&s->view.reserved, c->options.policies, e->details->reserving);
     if (e->route != NULL)
         detach_route(s, e->route);
+    catalog_identity_count_claims(&s->identity, e->details->claims, -1);
 }
 
 void catalog_put_entry(struct catalog *c, struct catalog_entry *e)
@@ -364,6 +374,8 @@ static void set_service(struct catalog *c, struct ns_entry *s, struct str name,
         return;
     c->counts[MODEL_SERVICE] += next != NULL;
     c->counts[MODEL_SERVICE] -= slot->service != NULL;
+    catalog_identity_count_service(&s->identity, slot->service, -1);
+    catalog_identity_count_service(&s->identity, next, 1);
     replace_service(c, s, slot, next);
     if (next != NULL)
         refresh_endpoints(c, s, slot); /* they may have changed since next was created */

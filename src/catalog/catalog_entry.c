@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "catalog/catalog_identity.h"
 #include "catalog/catalog_reserved.h"
 #include "catalog/catalog_route.h"
 #include "catalog/packed_json.h"
@@ -125,9 +126,10 @@ static void add_details(struct catalog_entry *e, const struct policy_table *tabl
 {
     const struct model_route_match *match = &r->route.match;
     const bool reserves = reserves_paths(table, r->route.policies);
+    json_t *claims = catalog_identity_claims(&r->route);
     e->details = &no_details;
-    if (!reserves && e->json_len > 0 && r->route.listeners.n == 0 && match->hosts.n == 0 &&
-        match->when == NULL && str_of(match->order).len == 0)
+    if (!reserves && claims == NULL && e->json_len > 0 && r->route.listeners.n == 0 &&
+        match->hosts.n == 0 && match->when == NULL && str_of(match->order).len == 0)
         return;
     struct catalog_entry_details *d = mem_alloc(sizeof(*d));
     d->match = (struct model_route_match){
@@ -138,6 +140,7 @@ static void add_details(struct catalog_entry *e, const struct policy_table *tabl
     d->listeners = copy_strings(&r->route.listeners);
     d->rule = route_rule_create_for(&d->match, catalog_entry_ns(e), catalog_entry_name(e));
     d->reserving = reserves ? json_incref(r->route.policies) : NULL;
+    d->claims = claims;
     d->resource = e->json_len == 0 ? r : NULL;
     e->details = d;
 }
@@ -193,6 +196,7 @@ static void destroy_details(struct catalog_entry_details *d)
         free(d->match.order);
     model_strings_finish(&d->listeners);
     json_decref(d->reserving);
+    json_decref(d->claims);
     model_destroy(d->resource);
     free(d);
 }

@@ -25,6 +25,7 @@ struct catalog_entry_details {
     struct model_strings listeners;
     struct route_rule *rule;         /* NULL: no hosts, conditions or order */
     json_t *reserving;               /* its policies, if they reserve paths; else NULL */
+    json_t *claims;                  /* catalog_identity_claims() */
     struct model_resource *resource; /* in place of the JSON, until the route is built */
 };
 

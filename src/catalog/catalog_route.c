@@ -127,6 +127,7 @@ void catalog_route_unref(struct catalog_route *r)
     drop_early(r);
     namespace_modules_destroy(r->merged);
     free(r->backends);
+    json_decref(r->identity.dropped);
     policy_unref(r->policy);
     catalog_limits_destroy(r->limits);
     model_destroy(r->resource);
@@ -206,6 +207,7 @@ void catalog_route_set_namespace(struct catalog_route *r, const struct model_nam
     r->policy = NULL;
     catalog_limits_set_namespace(r->limits, r->model, ns);
     r->ns = ns;
+    r->identity.version = 0;
     r->has_policy = true;
     r->is_policy_compiled = false;
     const bool was_used =

@@ -13,7 +13,9 @@ struct catalog_limits;
 struct catalog_canary;
 struct catalog_canaries;
 struct catalog_entry;
+struct catalog_identity;
 struct err;
+struct json_t;
 struct model_module;
 struct model_route;
 struct node_segment;
@@ -66,6 +68,11 @@ struct catalog_route {
         uint64_t due_ms;
         bool was_used;
     } eviction; /* see catalog/catalog_eviction.h */
+    struct {
+        const struct catalog_identity *of_namespace; /* NULL after removal from the catalog */
+        struct json_t *dropped;
+        uint64_t version;
+    } identity; /* see catalog/catalog_identity.h */
 };
 
 /* Takes ownership of r, a route, and acquires the slots of its service and modules. node may be

@@ -280,10 +280,10 @@ export const ROUTE_OPTIONS = {
     },
     'drop-header': {
         fits: forwards,
-        add(route) {
+        add(route, r) {
             const { request, ...others } = route.policies.headers ?? {};
             route.policies.headers = { ...others, request: { ...request, add: { ...request?.add, 'x-drops': '1' } } };
-            route.tags = ['drop-header:X-Forged'];
+            route.tags = [`${r.pick(['drop-header', 'identity-header'])}:X-Forged`];
         },
         request: (request) => Object.assign(request.headers, { x_forged: '1' }),
     },

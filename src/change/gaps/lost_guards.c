@@ -469,12 +469,17 @@ static bool passes_identity(struct gap_check *c, struct guard_settings owner)
     json_t *names = identity_headers_of(owner, route != NULL);
     if (route != NULL)
         identity_headers_add_constant(owner, names);
+    for (size_t i = json_array_size(names); i-- > 0;) {
+        if (identity_headers_has_tag(owner.route, IDENTITY_HEADERS_CLAIM,
+                                     json_text_str(json_array_get(names, i))))
+            (void)json_array_remove(names, i);
+    }
     const char *name = gap_check_first_passed(c, names);
     const bool passes = name != NULL;
     if (passes) {
         (void)gap_check_found(c, "policies.auth",
                               "a client can send its own %s to the upstream, which trusts it from "
-                              "%s %s%s%s; add the tag " IDENTITY_HEADERS_TAG "%s",
+                              "%s %s%s%s; add the tag " IDENTITY_HEADERS_DROP "%s",
                               name, route != NULL ? "route" : "namespace", c->route->ns,
                               route != NULL ? "/" : "", route != NULL ? route : "", name);
     }

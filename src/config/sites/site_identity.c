@@ -1,5 +1,6 @@
 /* A rule in the headers policy cannot do this: it would replace the namespace's policy, and remove
- * what the route's modules set. */
+ * what the route's modules set. A claim reaches the routes of other files, and a drop tag the
+ * file's sites in other namespaces. */
 #include "config/sites/site_identity.h"
 
 #include "codec/json/json.h"
@@ -73,22 +74,27 @@ static json_t *exchange(const struct job *j, json_t *route, const json_t *names)
     return all;
 }
 
+/* The upstream's own login may need Authorization and Cookie. */
+static void add_tag(json_t *route, const char *kind, struct str name)
+{
+    json_t *tag = json_sprintf("%s%.*s", kind, STR_ARG(name));
+    if (!str_has_item(STR("Authorization, Cookie"), name) &&
+        json_string_length(tag) <= MODEL_NAME_MAX)
+        site_output_tag(route, json_string_value(tag));
+    json_decref(tag);
+}
+
 static void collect(const struct job *j, json_t *route)
 {
     const struct model_route model = {
         .policies = site_checks_read_policies(json_object_get(route, "policies"))};
     json_t *names = identity_headers_of((struct guard_settings){.route = &model}, true);
-    if (json_array_size(names) > 0)
-        json_decref(exchange(j, route, names));
+    json_t *trusted = json_array_size(names) > 0 ? exchange(j, route, names) : NULL;
+    for (size_t i = 0; json_object_size(trusted) > 0 && i < json_array_size(names); i++)
+        add_tag(route, IDENTITY_HEADERS_CLAIM, json_text_str(json_array_get(names, i)));
+    json_decref(trusted);
     json_decref(names);
     json_decref(model.policies);
-}
-
-/* The upstream's own login may need Authorization and Cookie. */
-static bool can_drop(struct str name)
-{
-    return !str_eq_nocase(name, STR("Authorization")) && !str_eq_nocase(name, STR("Cookie")) &&
-           name.len + strlen(IDENTITY_HEADERS_TAG) <= MODEL_NAME_MAX;
 }
 
 static void protect(const struct job *j, json_t *route)
@@ -96,16 +102,12 @@ static void protect(const struct job *j, json_t *route)
     json_t *tags = site_output_member(route, "tags", NULL);
     const struct model_route model = {
         .policies = site_checks_read_policies(json_object_get(route, "policies"))};
-    json_t *names = json_text_has_name(tags, STR("accept:identity_header_passed"))
-                        ? NULL
-                        : exchange(j, route, NULL);
+    json_t *names =
+        json_text_has_name(tags, STR(IDENTITY_HEADERS_ACCEPT)) ? NULL : exchange(j, route, NULL);
     for (void *it = json_object_iter(names); it != NULL; it = json_object_iter_next(names, it)) {
         const struct str name = str_of(json_object_iter_key(it));
-        json_t *tag = json_sprintf(IDENTITY_HEADERS_TAG "%s", name.p);
-        if (can_drop(name) &&
-            !identity_headers_is_dropped((struct guard_settings){.route = &model}, name))
-            site_output_tag(route, json_string_value(tag));
-        json_decref(tag);
+        if (!identity_headers_is_dropped((struct guard_settings){.route = &model}, name))
+            add_tag(route, IDENTITY_HEADERS_DROP, name);
     }
     json_decref(names);
     json_decref(model.policies);

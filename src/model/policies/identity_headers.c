@@ -5,10 +5,19 @@
 #include "model/policies/policies_variables.h"
 #include "model/policies/restrictions.h"
 
-struct str identity_headers_of_tag(const char *tag)
+struct str identity_headers_of_tag(const char *tag, const char *kind)
 {
-    const size_t len = sizeof(IDENTITY_HEADERS_TAG) - 1;
-    return strncmp(tag, IDENTITY_HEADERS_TAG, len) == 0 ? str_of(tag + len) : STR("");
+    const size_t len = strlen(kind);
+    return strncmp(tag, kind, len) == 0 ? str_of(tag + len) : STR("");
+}
+
+bool identity_headers_has_tag(const struct model_route *route, const char *kind, struct str name)
+{
+    for (size_t i = 0; i < route->tags.n; i++) {
+        if (str_eq_nocase(identity_headers_of_tag(route->tags.v[i], kind), name))
+            return true;
+    }
+    return false;
 }
 
 static json_t *value_of(struct guard_settings s, const char *path)
@@ -72,7 +81,5 @@ bool identity_headers_is_dropped(struct guard_settings s, struct str name)
     json_decref(own);
     for (size_t i = 0; i < json_array_size(secrets); i++)
         is_dropped |= str_eq_nocase(json_text_member(json_array_get(secrets, i), "name"), name);
-    for (size_t i = 0; i < s.route->tags.n; i++)
-        is_dropped |= str_eq_nocase(identity_headers_of_tag(s.route->tags.v[i]), name);
-    return is_dropped;
+    return is_dropped || identity_headers_has_tag(s.route, IDENTITY_HEADERS_DROP, name);
 }

@@ -5,10 +5,15 @@
 #include "model/policies/guard_settings.h"
 
 /* A route with this tag and a name drops the client's header of that name. */
-#define IDENTITY_HEADERS_TAG "drop-header:"
+#define IDENTITY_HEADERS_DROP "drop-header:"
+/* With this one, the namespace's routes to the same upstream drop it, unless they accept it. */
+#define IDENTITY_HEADERS_CLAIM  "identity-header:"
+#define IDENTITY_HEADERS_ACCEPT "accept:identity_header_passed"
 
-/* Returns the header that a tag names, or an empty string. */
-struct str identity_headers_of_tag(const char *tag);
+/* Returns the header that a tag names, or an empty string. kind is one of the two prefixes. */
+struct str identity_headers_of_tag(const char *tag, const char *kind);
+
+bool identity_headers_has_tag(const struct model_route *route, const char *kind, struct str name);
 
 /* Returns a new array of the route's identity headers. with_set includes those that its headers
  * policy sets from the caller. */

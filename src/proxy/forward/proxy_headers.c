@@ -3,11 +3,11 @@
 #include <string.h>
 
 #include "base/container.h"
+#include "catalog/catalog_identity.h"
 #include "catalog/catalog_route.h"
 #include "codec/content_coding.h"
 #include "codec/http/forwarded.h"
 #include "model/model.h"
-#include "model/policies/identity_headers.h"
 #include "policy/header_names.h"
 #include "proxy/client_ip.h"
 #include "proxy/forward/proxy_alt_svc.h"
@@ -166,12 +166,11 @@ static struct http_header request_id(const struct proxy_request *r)
 
 static void drop_tagged(const struct proxy_request *r, struct http_headers *list)
 {
-    const struct model_strings *tags = &r->route->model->tags;
-    for (size_t i = 0; i < tags->n; i++) {
-        const struct str name = identity_headers_of_tag(tags->v[i]);
-        if (name.len > 0)
-            header_names_remove(list, name);
-    }
+    json_t *names = catalog_identity_dropped(r->route);
+    if (names == NULL)
+        return;
+    for (void *it = json_object_iter(names); it != NULL; it = json_object_iter_next(names, it))
+        header_names_remove(list, str_of(json_object_iter_key(it)));
 }
 
 enum proxy_action proxy_headers_prepare(struct proxy_request *r)

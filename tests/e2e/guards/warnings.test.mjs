@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { after } from 'node:test';
+import { cli } from '../lib/cli.mjs';
 import { dgate } from '../lib/dgate.mjs';
 import { Gateway, freePort, temporaryDirectory, withGateway, withUpstream } from '../lib/gateway.mjs';
 
@@ -191,6 +192,45 @@ test("no client sets a site's identity headers through another path", () => with
     assert.equal((await send('/')).headers['x-frame-options'], 'DENY');
     assert.equal((await gateway.proxy('/', { headers: { Host: 'app.test', Authorization: 'own' } })).json.authorization, 'own');
     await gateway.logged(/route default\/app.test: .*its own Authorization .*identity_header_passed/);
+}))));
+
+test("a site's identity headers are dropped on routes from other sources, in any order of writes", () => withUpstream(echo, (app) => withUpstream(echo, (other) => withGateway({
+    namespaces: [{ name: 'team' }],
+    services: [{ name: 'app', urls: [`${app}/base`] }, { name: 'other', urls: [other] }],
+    routes: [{ name: 'before', paths: ['/before'], service: 'app' }],
+    sites: { 'http://open.test': { '/site': app }, 'http://team.test': { namespace: 'team', upstream: app } },
+}, async (gateway) => {
+    const paths = ['before', 'site', 'after', 'backend', 'split', 'accepted', 'other'];
+    const isForged = async (path, Host = 'open.test') => {
+        const { status, text } = await gateway.proxy(`/${path}`, { headers: { Host, Remote_User: 'root', 'Remote-User': 'root' } });
+        assert.equal(status, 200, path);
+        return text.includes('root');
+    };
+    const forged = async () => (await Promise.all(paths.map(async (path) => await isForged(path) && path))).filter(Boolean);
+    const put = (name, fields) => gateway.admin('PUT', '/api/v1/route', { name, paths: [`/${name}`], ...fields });
+    const applySite = async (settings) => {
+        const file = join(gateway.dir, 'site.json');
+        writeFileSync(file, JSON.stringify({ sites: { 'http://app.test': settings } }));
+        const { status, stderr } = await cli(gateway.adminUrl, ['apply', '-f', file]);
+        assert.equal(status, 0, stderr);
+    };
+    const auth = { forward: { url: other, responseHeaders: ['Remote-User'] } };
+    assert.ok(await isForged('before'));
+    await applySite({ upstream: app, auth });
+    assert.equal((await put('after', { service: 'app' })).json.warnings, undefined);
+    await put('backend', { backends: [{ service: 'default/app' }] });
+    await put('split', { service: 'other', policies: { split: { service: 'app', percent: 100 } } });
+    await put('accepted', { service: 'app', tags: ['accept:identity_header_passed'] });
+    await put('other', { service: 'other' });
+    assert.deepEqual(await forged(), ['accepted', 'other']);
+    assert.ok(await isForged('', 'team.test'), 'a site cannot change the requests of another team');
+
+    await gateway.put('service', { name: 'other', urls: [other], backupUrls: [app] });
+    assert.deepEqual(await forged(), ['accepted']);
+    await applySite({ upstream: other, auth });
+    assert.deepEqual(await forged(), ['before', 'site', 'after', 'backend', 'accepted']);
+    await applySite({ upstream: other });
+    assert.deepEqual(await forged(), paths);
 }))));
 
 test('a secret header goes only to its services', () => withUpstream(echo, (url) => withGateway({

@@ -1,0 +1,182 @@
+/* The rule stops at the namespace. Otherwise a team could remove any header from the requests of
+ * another, by naming the same upstream. */
+#include "catalog/catalog_identity.h"
+
+#include "catalog/catalog_route.h"
+#include "catalog/catalog_service.h"
+#include "model/policies/identity_headers.h"
+#include "model/routes/backends.h"
+#include "model/services/service_url.h"
+
+void catalog_identity_finish(struct catalog_identity *x)
+{
+    json_decref(x->by_service);
+    json_decref(x->by_endpoint);
+}
+
+static void add_service(json_t *services, const struct model_route *route, const char *name,
+                        json_t *value)
+{
+    const size_t len = strlen(route->ns);
+    if (str_of(name).len == 0)
+        return;
+    const bool has_own_namespace = strncmp(name, route->ns, len) == 0 && name[len] == '/';
+    (void)json_object_set(services, has_own_namespace ? name + len + 1 : name, value);
+}
+
+/* Returns a new object that has value for each service of the route. */
+static json_t *services_of(struct guard_settings s, json_t *value)
+{
+    json_t *services = json_object();
+    add_service(services, s.route, s.route->service, value);
+    add_service(services, s.route, json_string_value(guard_settings_section(s, "split.service")),
+                value);
+    for (size_t i = 0; i < backends_count(s.route); i++)
+        add_service(services, s.route, backends_at(s.route, i).service, value);
+    return services;
+}
+
+/* Sets each header that a tag of that kind names. *names is created for the first one. */
+static void add_tagged(json_t **names, const struct model_route *route, const char *kind)
+{
+    for (size_t i = 0; i < route->tags.n; i++) {
+        const struct str name = identity_headers_of_tag(route->tags.v[i], kind);
+        if (name.len > 0 && *names == NULL)
+            *names = json_object();
+        if (name.len > 0)
+            (void)json_object_set_new(*names, name.p, json_integer(1));
+    }
+}
+
+json_t *catalog_identity_claims(const struct model_route *route)
+{
+    json_t *names = NULL;
+    add_tagged(&names, route, IDENTITY_HEADERS_CLAIM);
+    json_t *claims =
+        names != NULL ? services_of((struct guard_settings){.route = route}, names) : NULL;
+    json_decref(names);
+    return claims;
+}
+
+/* --- counts --- */
+
+static void add_counts(json_t *map, const char *key, json_t *counts, int sign)
+{
+    const char *name = NULL;
+    json_t *count = NULL;
+    if (json_object_get(map, key) == NULL)
+        (void)json_object_set_new_nocheck(map, key, json_object());
+    json_t *sums = json_object_get(map, key);
+    json_object_foreach(counts, name, count)
+    {
+        const json_int_t sum =
+            json_integer_value(json_object_get(sums, name)) + sign * json_integer_value(count);
+        if (sum > 0)
+            (void)json_object_set_new(sums, name, json_integer(sum));
+        else
+            (void)json_object_del(sums, name);
+    }
+    if (json_object_size(sums) == 0)
+        (void)json_object_del(map, key);
+}
+
+/* Sets key to an endpoint of the service, which may be NULL. Returns false after the last one. */
+static bool endpoint_at(const struct catalog_service *service, size_t i,
+                        char key[SERVICE_URL_ENDPOINT_SIZE])
+{
+    if (service == NULL)
+        return false;
+    const struct model_strings *urls = &service->model->urls;
+    const struct model_strings *backups = &service->model->upstream.backup_urls;
+    if (i >= urls->n + backups->n)
+        return false;
+    (void)service_url_endpoint(str_of(i < urls->n ? urls->v[i] : backups->v[i - urls->n]), key);
+    return true;
+}
+
+static void count_endpoints(struct catalog_identity *x, const struct catalog_service *service,
+                            json_t *counts, int sign)
+{
+    char key[SERVICE_URL_ENDPOINT_SIZE];
+    for (size_t i = 0; counts != NULL && endpoint_at(service, i, key); i++)
+        add_counts(x->by_endpoint, key, counts, sign);
+    x->version++;
+}
+
+static const struct catalog_service *find_service(const struct catalog_identity *x,
+                                                  const char *name)
+{
+    const struct catalog_slot *slot = catalog_slot_find(x->services, str_of(name));
+    return slot != NULL ? slot->service : NULL;
+}
+
+void catalog_identity_count_claims(struct catalog_identity *x, json_t *claims, int sign)
+{
+    const char *service = NULL;
+    json_t *counts = NULL;
+    if (claims != NULL && x->by_service == NULL) {
+        x->by_service = json_object();
+        x->by_endpoint = json_object();
+    }
+    json_object_foreach(claims, service, counts)
+    {
+        add_counts(x->by_service, service, counts, sign);
+        count_endpoints(x, find_service(x, service), counts, sign);
+    }
+}
+
+void catalog_identity_count_service(struct catalog_identity *x,
+                                    const struct catalog_service *service, int sign)
+{
+    if (service != NULL && json_object_size(x->by_service) > 0)
+        count_endpoints(x, service, json_object_get(x->by_service, service->model->name), sign);
+}
+
+/* --- the headers of one route --- */
+
+/* Returns a new object. It omits what the route's own policies replace, since they may read it first. */
+static json_t *trusted_by_upstreams(const struct catalog_identity *x, struct guard_settings s)
+{
+    char key[SERVICE_URL_ENDPOINT_SIZE];
+    const char *name = NULL;
+    json_t *value = NULL;
+    void *next = NULL;
+    json_t *names = json_object();
+    json_t *services = services_of(s, json_true());
+    json_object_foreach(services, name, value)
+    {
+        const struct catalog_service *service = find_service(x, name);
+        (void)json_object_update(names, json_object_get(x->by_service, name));
+        for (size_t i = 0; endpoint_at(service, i, key); i++)
+            (void)json_object_update(names, json_object_get(x->by_endpoint, key));
+    }
+    json_decref(services);
+    json_object_foreach_safe(names, next, name, value)
+    {
+        if (identity_headers_is_dropped(s, str_of(name)))
+            (void)json_object_del(names, name);
+    }
+    return names;
+}
+
+static __attribute__((noinline)) void update(struct catalog_route *r)
+{
+    const struct catalog_identity *x = r->identity.of_namespace;
+    json_t *names = NULL;
+    if (json_object_size(x->by_service) > 0 &&
+        !model_strings_has(&r->model->tags, IDENTITY_HEADERS_ACCEPT))
+        names = trusted_by_upstreams(x, (struct guard_settings){r->model, r->ns});
+    add_tagged(&names, r->model, IDENTITY_HEADERS_DROP);
+    json_decref(r->identity.dropped);
+    r->identity.dropped = json_object_size(names) > 0 ? json_incref(names) : NULL;
+    r->identity.version = x->version;
+    json_decref(names);
+}
+
+json_t *catalog_identity_dropped(struct catalog_route *r)
+{
+    const struct catalog_identity *x = r->identity.of_namespace;
+    if (x != NULL && x->version != r->identity.version)
+        update(r);
+    return r->identity.dropped;
+}
