@@ -3,6 +3,7 @@
 #include "base/container.h"
 #include "cli/apply/offline_config.h"
 #include "cli/apply/plan_credentials.h"
+#include "cli/apply/plan_fallback.h"
 #include "cli/apply/plan_input.h"
 #include "cli/apply/plan_listeners.h"
 #include "cli/apply/plan_omitted.h"
@@ -41,20 +42,20 @@ static enum exit_status show_diff(const struct global_options *g, const struct p
     if (status == EXIT_STATUS_OK)
         status = api_call_plan(c, "/api/v1/plan", t.ns, in->body, in->origins, &response);
     json_t *plan = json_object_get(response.json, "data");
-    if (status == EXIT_STATUS_OK && !plan_sites_check(&sites, plan)) {
-        client_response_finish(&response);
+    if (status == EXIT_STATUS_OK && in->is_project)
+        status = plan_fallback_check(c, in->body);
+    if (status == EXIT_STATUS_OK && !plan_sites_check(&sites, plan))
         status = EXIT_STATUS_FAILED;
-    }
     if (status == EXIT_STATUS_OK && !plan_omitted_warn(c, t.ns, in->body, plan))
         plan_sites_warn(&sites);
     plan_sites_finish(&sites);
     client_destroy(c);
     target_finish(&t);
-    if (status != EXIT_STATUS_OK)
-        return status == EXIT_STATUS_FAILED ? (enum exit_status)DIFF_FAILED : status;
-    if (!plan_takeover_check(in->body, plan)) {
+    if (status == EXIT_STATUS_OK && !plan_takeover_check(in->body, plan))
+        status = EXIT_STATUS_FAILED;
+    if (status != EXIT_STATUS_OK) {
         client_response_finish(&response);
-        return (enum exit_status)DIFF_FAILED;
+        return status == EXIT_STATUS_FAILED ? (enum exit_status)DIFF_FAILED : status;
     }
     plan_credentials_hide(plan, in->variables);
     offline_config_warn_of_deletions(in->path);

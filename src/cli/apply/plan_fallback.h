@@ -5,9 +5,10 @@
 
 #include "cli/client/client.h"
 
-/* Reports an error and returns false if the domains of the request body would take that role from a
- * namespace with routes, or name a host that another namespace names. It considers only
- * what the caller may read. */
-bool plan_fallback_check(struct client *c, const json_t *body) __attribute__((warn_unused_result));
+/* Reports an error if the domains of the request body would take that role from a namespace with
+ * routes, or a host that another namespace names, or if a read fails. It considers only what the
+ * caller may read. */
+enum exit_status plan_fallback_check(struct client *c, const json_t *body)
+    __attribute__((warn_unused_result));
 
 #endif

@@ -80,10 +80,11 @@ static enum exit_status request_checked_plan(const struct plan_run *r, struct cl
         plan_listeners_share(c, r->body);
     if (status == EXIT_STATUS_OK)
         status = request_plan(r, c, ns, ret);
+    if (status == EXIT_STATUS_OK && r->keeps_fallback)
+        status = plan_fallback_check(c, r->body);
     if (status == EXIT_STATUS_OK) {
         json_t *plan = json_object_get(ret->json, "data");
-        if (!plan_takeover_check(r->body, plan) || !plan_sites_check(&sites, plan) ||
-            (r->keeps_fallback && !plan_fallback_check(c, r->body)))
+        if (!plan_takeover_check(r->body, plan) || !plan_sites_check(&sites, plan))
             status = EXIT_STATUS_FAILED;
         else if (!plan_omitted_warn(c, ns, r->body, plan))
             plan_sites_warn(&sites);

@@ -1,12 +1,13 @@
 // Wrangler projects in dev, run, check, diff and apply, and behind the guards of a site.
 import assert from 'node:assert/strict';
+import http from 'node:http';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
 import { DGATE, FREE_PORTS, dgate, startDev } from '../lib/dgate.mjs';
-import { freePort, request, until, withGateway } from '../lib/gateway.mjs';
+import { freePort, request, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { npmProject, writeFiles } from '../lib/npm_project.mjs';
 
 const HEAD = 'name = "shop"\nmain = "index.js"\n';
@@ -68,6 +69,26 @@ test('apply needs a host, uses a namespace of its own, and leaves other hosts al
     assert.deepEqual((await gateway.admin('GET', '/api/v1/module/shop-live/shop-live')).json.data.schedules, ['0 3 * * 0,1-5/2']);
     assert.equal((await run('diff', '--env', 'live')).status, 0);
     assert.match((await run('module', 'run', 'shop-live', '-n', 'shop-live')).stdout, /succeeded/);
+}));
+
+test('apply and diff take no host with a wildcard, and stop if they cannot read the domains', (t) => withGateway({ workers: 1 }, async (gateway) => {
+    const dir = npmProject(t, { 'wrangler.toml': HEAD, 'index.js': responding('1') });
+    const run = (command, admin = gateway.adminUrl) => dgate(dir, [command, '--host', 'http://*.shop.test'], { env: { DGATE_ADMIN_API: admin } });
+    const failing = (req, res) => {
+        if (req.url.startsWith('/api/v1/domain')) return res.writeHead(500).end('{"error":"planned"}');
+        return req.pipe(http.request(gateway.adminUrl + req.url, { method: req.method, headers: req.headers }, (up) => up.pipe(res.writeHead(up.statusCode, up.headers))));
+    };
+    await gateway.put('domain', { name: 'api', patterns: ['api.shop.test'], priority: -1000 });
+    for (const [command, failed] of [['apply', 1], ['diff', 6]]) {
+        const { status, stderr } = await run(command);
+        assert.match(stderr, /namespace default serves api\.shop\.test/);
+        assert.equal(status, failed);
+    }
+    await withUpstream(failing, async (url) => assert.match((await run('apply', url)).stderr, /planned/));
+    assert.equal((await gateway.admin('GET', '/api/v1/namespace/shop')).status, 404);
+    await gateway.put('domain', { name: 'api', patterns: ['api.shop.test'], priority: 0 });
+    assert.match((await run('apply')).stderr, /applied/);
+    assert.equal((await gateway.proxy('/', { headers: { host: 'api.shop.test' } })).status, 404);
 }));
 
 test('two projects share the listener of a port', async (t) => {
