@@ -104,6 +104,13 @@ char *script_run_limit_text(const char *name, struct str function, enum script_s
 static char *limit_text(const struct script_run *r, enum script_status status)
 {
     struct script_limits limits = r->module->limits;
+    if (status == SCRIPT_CPU && r->has_long_match) {
+        char text[LIMIT_TEXT_MAX];
+        (void)snprintf(text, sizeof(text),
+                       "%s: a regular expression in %.*s took too long (limit cpu)",
+                       r->module->name, STR_ARG(script_function_name(r->function)));
+        return mem_strdup(text);
+    }
     if (r->program->startup_ms > 0)
         limits.cpu_ms = r->program->startup_ms;
     return script_run_limit_text(r->module->name, script_function_name(r->function), status,

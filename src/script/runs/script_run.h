@@ -85,6 +85,7 @@ struct script_run {
     bool owns_sockets;        /* it has opened one that closes with it (host/host_socket.h) */
     bool is_cancel_queued;    /* see script_job_cancel() */
     bool has_effects; /* it has written to the store or a quota, or fetched by an unsafe method */
+    bool has_long_match;             /* a regular expression has stopped it */
     struct ilist_node detached_node; /* in the VM's detached runs */
     struct ilist_node slot_node;     /* in the realm's detached runs; unlinked: holds no slot */
 

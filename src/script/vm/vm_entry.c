@@ -140,25 +140,34 @@ static void settle_extension(struct vm_entry *e)
 
 static_assert(REGEXP_WATCH_SUSPECT_MS >= 2 * SLICE_MS, "code that polls must not be suspect");
 
-/* Terminates a request's code after a match that the engine may have cut off, whatever CPU time it
- * has left: "no match" could admit the request. */
+/* Guards and middleware run as a requestModifier. */
+static bool admits_requests(enum script_function f)
+{
+    return f == SCRIPT_REQUEST_MODIFIER || f == SCRIPT_AUTHENTICATE || f == SCRIPT_FETCH_UPSTREAM ||
+           f == SCRIPT_UPSTREAM_MODIFIER;
+}
+
+/* Terminates a request's code after a match that the engine may have cut off. A raised limit allows
+ * the match, except where "no match" could admit the request. The burst allowance never does. */
 static void check_matches(struct vm_entry *e)
 {
     const uint32_t ms = regexp_watch_take_ms();
-    const struct script_run *r = e->blamed;
+    struct script_run *r = e->blamed;
     if (ms == 0 || r == NULL || e->stopped != SCRIPT_OK || r->module->bounds_work ||
         r->function == SCRIPT_TOP_LEVEL || r->function == SCRIPT_SCHEDULED)
         return;
     const struct script_vm *vm = e->vm;
     const struct script_line line = {
         .level = LOG_WARN,
-        .text =
-            STR("a regular expression took 200 ms or 64 MiB, which counts as exceeding the limit "
-                "cpu: avoid nested quantifiers such as (a+)+, or limit the input's length"),
+        .text = STR("a regular expression took 200 ms or 64 MiB, and may have been cut off: avoid "
+                    "nested quantifiers such as (a+)+, or limit the input's length"),
     };
-    e->stopped = SCRIPT_CPU;
     if (vm->host.log != NULL)
         vm->host.log(vm->host.user, &e->site, &line);
+    if (ms < r->module->limits.cpu_ms && !admits_requests(r->function))
+        return;
+    e->stopped = SCRIPT_CPU;
+    r->has_long_match = true;
     if (vm->limits.cpu_ceiling_ms > 0 && ms > vm->limits.cpu_ceiling_ms)
         stop_counts_trip(r);
 }

@@ -26,6 +26,20 @@ test('a match that the engine cuts off fails its request, within any CPU limit, 
         assert.equal(gateway.children('worker')[0].pid, pid);
     }));
 
+test('a raised limit allows a long match in an application, but not in the same code as middleware', () =>
+    withGateway({ workers: 1, limits: { module_cpu_ms: 60000, hang_cpu_ms: 90000 } }, async (gateway) => {
+        await gateway.module('m', 'export default { fetch: (q) => new Response(/a*b/.exec("a".repeat(q.headers.get("length")) + " ab")[0]) };');
+        await gateway.module('next', 'export const requestHandler = () => new Response("admitted");');
+        await gateway.put('route', { name: 'app', paths: ['/app'], modules: ['m'] });
+        await gateway.put('route', { name: 'guard', paths: ['/guard'], modules: ['m', 'next'] });
+        const ask = async (path, length) => (await gateway.proxy(path, { headers: { length }, timeout: 120000 })).text;
+        // The search is quadratic. The text grows until it is slow on this machine.
+        let length = 2000;
+        for (; !gateway.log.includes('may have been cut off'); length = Math.round(length * 1.5)) assert.equal(await ask('/app', length), 'ab');
+        assert.match(await ask('/guard', length), /module_cpu_limit/);
+        await gateway.logged(/m: a regular expression in \w+ took too long/);
+    }));
+
 test('a slow search that finds its text is no cut-off', () =>
     withGateway({ workers: 1, limits: { module_cpu_ms: 60000, hang_cpu_ms: 90000 } }, async (gateway) => {
         await gateway.module('m', 'export const requestHandler = () => new Response(/(?<=token=)\\w+/.exec("lorem ipsum ".repeat(1e6) + "token=abc")[0]);');
