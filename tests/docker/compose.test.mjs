@@ -1,11 +1,13 @@
 // The Compose file of the Docker guide, on a real engine.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import dgram from 'node:dgram';
+import { once } from 'node:events';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import https from 'node:https';
 import test, { after, before } from 'node:test';
 import { request, temporaryDirectory, until } from '../e2e/lib/gateway.mjs';
-import { docker, makeImages, run, SOCKET } from './lib.mjs';
+import { addressOf, docker, makeImages, run, SOCKET } from './lib.mjs';
 
 const WAIT = [120000, 200];
 const env = { ADMIN_KEY: randomBytes(16).toString('hex'), DOCKER_SOCKET: SOCKET };
@@ -39,9 +41,10 @@ test('one "up" serves both applications over HTTPS', async () => {
     assert.equal((await request('http://127.0.0.1/a', { headers: { host: 'web.localhost' } })).headers.location, 'https://web.localhost/a');
 });
 
-test('twenty start-then-stop replacements lose no request', async (t) => {
+const REPLACEMENTS = { 'by new versions': (i) => ({ VERSION: i }), 'by identical containers that drain for a second': () => ({ DRAIN_MS: 1000 }) };
+for (const [kind, variables] of Object.entries(REPLACEMENTS)) test(`twenty start-then-stop replacements ${kind} lose no request`, async (t) => {
     let old = await compose('ps -q web');
-    writeFileSync(`${dir}/version.yaml`, 'services: { web: { environment: [VERSION] } }');
+    writeFileSync(`${dir}/version.yaml`, 'services: { web: { environment: [VERSION, DRAIN_MS] } }');
     const agent = new https.Agent({ keepAlive: true });
     const outcomes = [];
     let isDone = false;
@@ -51,7 +54,7 @@ test('twenty start-then-stop replacements lose no request', async (t) => {
     const clients = [post(), post()];
     try {
         for (let i = 0; i < 20; i++) {
-            await compose(`-f ${dir}/version.yaml up --detach --pull never --no-deps --no-recreate --scale web=2 web`, { VERSION: i });
+            await compose(`-f ${dir}/version.yaml up --detach --pull never --no-deps --no-recreate --scale web=2 web`, variables(i));
             const next = await docker('ps', '-lq');
             await served('web.localhost', next);
             await docker('stop', old);
@@ -85,4 +88,38 @@ test('a new gateway and a restarted provider carry on', async () => {
     assert.equal((await visit('web.localhost')).status, 200);
     await compose('start provider');
     await served('third.localhost', id);
+});
+
+test('without the provider, no route leads to the container that has taken its address', async (t) => {
+    const NXDOMAIN = 0x8183;
+    const host = await docker('network', 'inspect', '-f', '{{(index .IPAM.Config 0).Gateway}}', 'guide_default');
+    const dns = dgram.createSocket('udp4').on('message', (query, from) => {
+        query.writeUInt16BE(NXDOMAIN, 2);
+        dns.send(query, from.port, from.address);
+    });
+    await once(dns.bind(53, host), 'listening');
+    t.after(() => dns.close());
+    writeFileSync(`${dir}/dns.yaml`, `services: { gateway: { dns: ${host} } }`);
+    await compose(`-f ${dir}/dns.yaml up --detach --pull never --no-deps gateway`);
+    const open = await start('open.localhost');
+    const address = await addressOf(open);
+    await served('open.localhost', open);
+    await compose('stop provider');
+    await docker('rm', '-f', open);
+    assert.equal(await addressOf(await start('private.localhost')), address);
+    await until('the next container responds', () => request(`http://${address}/`), ...WAIT);
+    await until('the name has expired', async () => (await visit('open.localhost')).status === 502);
+    await compose('restart gateway');
+    await served('whoami.localhost');
+    assert.equal((await visit('open.localhost')).status, 502);
+});
+
+test('a container in two networks of the gateway is served', async () => {
+    await compose('start provider');
+    await docker('network', 'create', 'second_net');
+    await docker('network', 'connect', 'second_net', 'guide-gateway-1');
+    const id = await docker('create', '--network', 'second_net', '-l', 'dgate.site=both.localhost', 'echo');
+    await docker('network', 'connect', 'guide_default', id);
+    await docker('start', id);
+    await served('both.localhost', id);
 });

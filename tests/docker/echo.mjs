@@ -11,4 +11,8 @@ function respond(request, response) {
 const servers = (process.env.PORTS ?? '80').split(',').map((port) =>
     http.createServer((request, response) => setTimeout(respond, request.method === 'POST' ? 20 : 0, request.resume(), response)).listen(port));
 
-process.on('SIGTERM', () => servers.forEach((server) => server.close()));
+process.on('SIGTERM', () => {
+    const close = () => servers.forEach((server) => server.close());
+    if (process.env.DRAIN_MS) setTimeout(close, Number(process.env.DRAIN_MS));
+    else close();
+});

@@ -11,6 +11,8 @@ export interface Target {
 }
 
 const DEFAULT_ADMIN_PORTS = [9080, 9443];
+const WITHOUT_DNS = ["bridge", "podman"];
+const DNS_LABEL = /^[a-z][a-z\d_-]{0,62}$/;
 
 function authorityOf(url: string): { host: string; port: number } {
     const [, scheme, authority] = /^(https?):\/\/([\w.:[\]-]+)(?:[/?]|$)/.exec(url) ?? [];
@@ -51,7 +53,7 @@ export class Network {
         return (other && this.containers.find(({ id, name }) => id === other || name === other)) || container;
     }
 
-    #addressOf({ networkMode, networks, project }: Container, wanted?: string, preferred?: string): string {
+    #addressOf({ id, networkMode, networks, project }: Container, wanted?: string, preferred?: string): string {
         const own = this.#gateway?.networks;
         if (networkMode === "host") {
             const address = own === undefined ? "127.0.0.1" : own.find(({ hostAddress }) => hostAddress)?.hostAddress;
@@ -66,7 +68,12 @@ export class Network {
             shared.length > 0,
             `it shares no network with the gateway${own ? `, which is in ${own.map(({ name }) => name).join(", ")}` : ""}`,
         );
-        return (named ?? shared[0]).address;
+        const { name, address } = named ?? shared[0];
+        if (own === undefined || WITHOUT_DNS.includes(name)) return address;
+        // Another container may get the address while the provider is down. None gets the ID.
+        const alias = id.slice(0, 12);
+        if (shared.length === 1 && /\D/.test(alias)) return alias;
+        return DNS_LABEL.test(name) ? `${alias}.${name}` : address;
     }
 
     urlOf(container: Container, target: Target, preferredNetwork?: string): string {
