@@ -32,7 +32,7 @@ static void on_timer(struct timeout *t)
         m->trimmed = activity_now();
         timeout_set_from_now(t, m->interval_ms);
     } else {
-        tick_set(t, m->interval_ms);
+        tick_set(t, m->interval_ms > MS_PER_S ? m->interval_ms : MS_PER_S);
     }
     m->was_active = is_active;
 }

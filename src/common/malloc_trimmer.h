@@ -19,7 +19,7 @@ struct malloc_trimmer {
     struct malloc_trimmer_activity trimmed; /* after the last trim */
 };
 
-/* Trims at that interval while the process is active. */
+/* Trims at that interval while the process is active. An idle one wakes at most once a second. */
 void malloc_trimmer_init(struct malloc_trimmer *m, struct loop *loop, uint64_t interval_ms);
 
 /* m may be zeroed. */

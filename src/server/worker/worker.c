@@ -39,7 +39,6 @@
 #include "io/signals.h"
 #include "io/spill_file.h"
 #include "io/timeout.h"
-#include "node/node_counts.h"
 #include "node/node_job_failures.h"
 #include "node/node_segment.h"
 #include "process/scoreboard.h"
@@ -591,7 +590,6 @@ int worker_run(struct launch *l, const struct launch_child *identity)
                   strerrordesc_np(errno));
     w.page = &w.scoreboard->worker[w.slot];
     worker_counters_begin(&w.counters, w.page);
-    node_counts_reset_worker(node_segment_counts(w.node), w.slot);
     node_series_reset_worker(node_segment_series(w.node), w.slot);
     if (l->workers > 1)
         node_series_set_worker(node_segment_series(w.node), w.slot);
