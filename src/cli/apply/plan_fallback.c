@@ -13,6 +13,7 @@ enum { PATH_SIZE = 2048, FEW = 3, PAGE = 1000, HTTP_FORBIDDEN = 403, HTTP_NOT_FO
 struct reader {
     struct client *client;
     enum exit_status status; /* of the first read that failed; it was reported */
+    bool is_restricted;      /* the caller may not read everything */
 };
 
 /* Returns resources of a kind as a new list, or NULL. */
@@ -31,6 +32,7 @@ static json_t *page_of(struct reader *r, const char *kind, struct str ns, size_t
     if (r->status == EXIT_STATUS_OK && response.status != HTTP_FORBIDDEN &&
         response.status != HTTP_NOT_FOUND)
         r->status = api_call_check(&response);
+    r->is_restricted |= response.status == HTTP_FORBIDDEN;
     json_t *list =
         r->status == EXIT_STATUS_OK ? json_incref(json_object_get(response.json, "data")) : NULL;
     client_response_finish(&response);
@@ -130,7 +132,7 @@ static bool takes_fallback(struct reader *r, const json_t *body)
     const struct str ns = is_default ? STR("default") : only_other(namespaces);
     const bool is_lost = is_default ? str_eq(own, ns) && !has_any(r, "domain", ns)
                                     : ns.len > 0 && own.len > 0 && has_any(r, "route", ns) &&
-                                          !has_any(r, "domain", STR("*"));
+                                          !has_any(r, "domain", STR("*")) && !r->is_restricted;
     if (is_lost && r->status == EXIT_STATUS_OK) {
         diag_error("namespace %s has no domain, and would no longer serve the other hosts", ns.p);
         diag_hint("nothing was changed; first run: dgate domain create any -n %s 'patterns=*' "
@@ -143,7 +145,7 @@ static bool takes_fallback(struct reader *r, const json_t *body)
 
 enum exit_status plan_fallback_check(struct client *c, const json_t *body)
 {
-    struct reader r = {c, EXIT_STATUS_OK};
+    struct reader r = {.client = c, .status = EXIT_STATUS_OK};
     const bool takes = takes_fallback(&r, body) || takes_host(&r, body);
     return takes && r.status == EXIT_STATUS_OK ? EXIT_STATUS_FAILED : r.status;
 }

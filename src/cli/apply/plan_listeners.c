@@ -3,9 +3,10 @@
 #include "codec/json/json.h"
 #include "codec/url.h"
 
-enum { PATH_SIZE = 2048, HTTP_OK = 200 };
+enum { PATH_SIZE = 2048, HTTP_OK = 200, HTTP_FORBIDDEN = 403 };
 
-/* Returns the response as a new value, or NULL. */
+/* Returns the response as a new value, or NULL. A 403 counts: who may not read a listener cannot
+ * create it either. */
 static json_t *get(struct client *c, struct str prefix, struct str name)
 {
     struct client_response response = {0};
@@ -13,8 +14,8 @@ static json_t *get(struct client *c, struct str prefix, struct str name)
     buf_init(&path, PATH_SIZE);
     const bool fits = buf_add(&path, prefix) && url_encode(&path, name);
     const struct client_request request = {.method = "GET", .path = buf_cstr(&path)};
-    const bool ok =
-        fits && client_send(c, &request, &response) == EXIT_STATUS_OK && response.status == HTTP_OK;
+    const bool ok = fits && client_send(c, &request, &response) == EXIT_STATUS_OK &&
+                    (response.status == HTTP_OK || response.status == HTTP_FORBIDDEN);
     json_t *found = ok ? json_incref(response.json) : NULL;
     client_response_finish(&response);
     buf_finish(&path);

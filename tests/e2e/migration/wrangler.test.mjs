@@ -91,6 +91,27 @@ test('apply and diff take no host with a wildcard, and stop if they cannot read 
     assert.equal((await gateway.proxy('/', { headers: { host: 'api.shop.test' } })).status, 404);
 }));
 
+test('an editor of one namespace deploys again and again, on an existing listener', async (t) => {
+    const port = await freePort();
+    const key = 'the-admin-key-of-this-test';
+    await withGateway({
+        workers: 1,
+        admin: { auth_method: 'key', key_auth: { keys: [key] } },
+        proxy: { listener_ports: [String(port)] },
+        namespaces: [{ name: 'shop' }],
+        sites: { [`http://other.test:${port}`]: { respond: 'other' } },
+    }, async (gateway) => {
+        const dir = npmProject(t, { 'wrangler.toml': HEAD });
+        const run = (token, ...args) => dgate(dir, args, { env: { DGATE_ADMIN_API: gateway.adminUrl, DGATE_ADMIN_TOKEN: token } });
+        const { token } = JSON.parse((await run(key, 'token', 'create', 'ci', 'roles=shop:editor', '-o', 'json')).stdout);
+        for (const version of ['1', '2']) {
+            writeFiles(dir, { 'index.js': responding(version) });
+            assert.match((await run(token, 'apply', '-n', 'shop', '--host', `http://shop.test:${port}`)).stderr, /applied/);
+            assert.equal((await request(`http://127.0.0.1:${port}/`, { headers: { host: 'shop.test' } })).text, version);
+        }
+    });
+});
+
 test('two projects share the listener of a port', async (t) => {
     const port = await freePort();
     await withGateway({ workers: 1, proxy: { listener_ports: [String(port)] } }, async (gateway) => {
