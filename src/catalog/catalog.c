@@ -1,6 +1,7 @@
 #include "catalog/catalog.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/hmap.h"
@@ -122,7 +123,7 @@ static struct ns_entry *entry_get(struct catalog *c, struct str name)
         s->view.series.key = node_segment_series_key(c->options.node, NODE_SERIES_NAMESPACE, 0,
                                                      (struct str){0}, name);
     ilist_init(&s->built);
-    s->identity = (struct catalog_identity){.services = &s->services, .version = 1};
+    s->identity = (struct catalog_identity){.catalog = c, .ns = s->name, .version = 1};
     hmap_add(&c->namespaces, &s->node, (struct str){s->name, name.len});
     if (str_eq(name, STR("default")))
         c->fallback = s;
@@ -364,6 +365,23 @@ void catalog_refresh_all_endpoints(struct catalog *c)
     }
 }
 
+static bool is_shared(const struct catalog_service *service)
+{
+    return service != NULL && service->model->shared_with.n > 0;
+}
+
+/* full_name is NAMESPACE/NAME, by which other namespaces know a shared service of owner. */
+static void count_identities(const struct catalog *c, struct ns_entry *owner, const char *full_name,
+                             bool in_all, int sign)
+{
+    catalog_identity_count_service(&owner->identity, full_name + owner->node.key.len + 1, sign);
+    if (!in_all)
+        return;
+    hmap_for_each (n, &c->namespaces)
+        catalog_identity_count_service(&container_of(n, struct ns_entry, node)->identity, full_name,
+                                       sign);
+}
+
 /* Takes over the reference to next, which may be NULL. */
 static void set_service(struct catalog *c, struct ns_entry *s, struct str name,
                         struct catalog_service *next)
@@ -374,9 +392,14 @@ static void set_service(struct catalog *c, struct ns_entry *s, struct str name,
         return;
     c->counts[MODEL_SERVICE] += next != NULL;
     c->counts[MODEL_SERVICE] -= slot->service != NULL;
-    catalog_identity_count_service(&s->identity, slot->service, -1);
-    catalog_identity_count_service(&s->identity, next, 1);
+    const bool in_all = is_shared(slot->service) || is_shared(next);
+    const size_t size = s->node.key.len + name.len + sizeof("/");
+    char *full_name = mem_alloc(size);
+    (void)snprintf(full_name, size, "%s/%.*s", s->name, STR_ARG(name));
+    count_identities(c, s, full_name, in_all, -1);
     replace_service(c, s, slot, next);
+    count_identities(c, s, full_name, in_all, 1);
+    free(full_name);
     if (next != NULL)
         refresh_endpoints(c, s, slot); /* they may have changed since next was created */
 }

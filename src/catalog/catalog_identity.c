@@ -2,9 +2,11 @@
  * another, by naming the same upstream. */
 #include "catalog/catalog_identity.h"
 
+#include "catalog/catalog_backends.h"
 #include "catalog/catalog_route.h"
 #include "catalog/catalog_service.h"
 #include "model/policies/identity_headers.h"
+#include "model/policies/policies.h"
 #include "model/routes/backends.h"
 #include "model/services/service_url.h"
 
@@ -14,26 +16,30 @@ void catalog_identity_finish(struct catalog_identity *x)
     json_decref(x->by_endpoint);
 }
 
-static void add_service(json_t *services, const struct model_route *route, const char *name,
-                        json_t *value)
+struct listing {
+    const char *ns;
+    json_t *services;
+    json_t *value;
+};
+
+static void add_service(void *user, enum model_kind kind, const char *name, const char *path)
 {
-    const size_t len = strlen(route->ns);
-    if (str_of(name).len == 0)
-        return;
-    const bool has_own_namespace = strncmp(name, route->ns, len) == 0 && name[len] == '/';
-    (void)json_object_set(services, has_own_namespace ? name + len + 1 : name, value);
+    const struct listing *l = user;
+    const size_t len = strlen(l->ns);
+    const bool has_own_namespace = strncmp(name, l->ns, len) == 0 && name[len] == '/';
+    (void)path;
+    if (kind == MODEL_SERVICE)
+        (void)json_object_set(l->services, has_own_namespace ? name + len + 1 : name, l->value);
 }
 
-/* Returns a new object that has value for each service of the route. */
+/* Returns a new object that has value for each service of the route, such as a mirror. */
 static json_t *services_of(struct guard_settings s, json_t *value)
 {
-    json_t *services = json_object();
-    add_service(services, s.route, s.route->service, value);
-    add_service(services, s.route, json_string_value(guard_settings_section(s, "split.service")),
-                value);
-    for (size_t i = 0; i < backends_count(s.route); i++)
-        add_service(services, s.route, backends_at(s.route, i).service, value);
-    return services;
+    struct listing l = {s.route->ns, json_object(), value};
+    backends_each_service(s.route, add_service, &l);
+    policies_each_reference(s.route->policies, add_service, &l);
+    policies_each_reference(s.ns != NULL ? s.ns->policies : NULL, add_service, &l);
+    return l.services;
 }
 
 /* Sets each header that a tag of that kind names. *names is created for the first one. */
@@ -94,20 +100,19 @@ static bool endpoint_at(const struct catalog_service *service, size_t i,
     return true;
 }
 
-static void count_endpoints(struct catalog_identity *x, const struct catalog_service *service,
-                            json_t *counts, int sign)
-{
-    char key[SERVICE_URL_ENDPOINT_SIZE];
-    for (size_t i = 0; counts != NULL && endpoint_at(service, i, key); i++)
-        add_counts(x->by_endpoint, key, counts, sign);
-    x->version++;
-}
-
 static const struct catalog_service *find_service(const struct catalog_identity *x,
                                                   const char *name)
 {
-    const struct catalog_slot *slot = catalog_slot_find(x->services, str_of(name));
-    return slot != NULL ? slot->service : NULL;
+    return catalog_backends_resolve(x->catalog, x->ns, name).service;
+}
+
+static void count_endpoints(struct catalog_identity *x, const char *name, json_t *counts, int sign)
+{
+    const struct catalog_service *service = counts != NULL ? find_service(x, name) : NULL;
+    char key[SERVICE_URL_ENDPOINT_SIZE];
+    for (size_t i = 0; endpoint_at(service, i, key); i++)
+        add_counts(x->by_endpoint, key, counts, sign);
+    x->version++;
 }
 
 void catalog_identity_count_claims(struct catalog_identity *x, json_t *claims, int sign)
@@ -121,15 +126,14 @@ void catalog_identity_count_claims(struct catalog_identity *x, json_t *claims, i
     json_object_foreach(claims, service, counts)
     {
         add_counts(x->by_service, service, counts, sign);
-        count_endpoints(x, find_service(x, service), counts, sign);
+        count_endpoints(x, service, counts, sign);
     }
 }
 
-void catalog_identity_count_service(struct catalog_identity *x,
-                                    const struct catalog_service *service, int sign)
+void catalog_identity_count_service(struct catalog_identity *x, const char *name, int sign)
 {
-    if (service != NULL && json_object_size(x->by_service) > 0)
-        count_endpoints(x, service, json_object_get(x->by_service, service->model->name), sign);
+    if (json_object_size(x->by_service) > 0)
+        count_endpoints(x, name, json_object_get(x->by_service, name), sign);
 }
 
 /* --- the headers of one route --- */

@@ -5,16 +5,16 @@
 
 #include "model/model.h"
 
+struct catalog;
 struct catalog_route;
-struct catalog_service;
-struct hmap;
 
-/* The owner sets services, and a version above 0. Both maps count the routes for each header. */
+/* The owner sets catalog, ns, and a version above 0. Both maps count the routes for each header. */
 struct catalog_identity {
-    const struct hmap *services; /* the slots of the namespace */
-    json_t *by_service;          /* {"app": {"Remote-User": 2}} */
-    json_t *by_endpoint;         /* {"localhost:3000": {"Remote-User": 2}} */
-    uint64_t version;            /* rises when a route may have to drop other headers */
+    const struct catalog *catalog;
+    const char *ns;
+    json_t *by_service;  /* {"app": {"Remote-User": 2}} */
+    json_t *by_endpoint; /* {"localhost:3000": {"Remote-User": 2}} */
+    uint64_t version;    /* rises when a route may have to drop other headers */
 };
 
 void catalog_identity_finish(struct catalog_identity *x);
@@ -23,10 +23,11 @@ void catalog_identity_finish(struct catalog_identity *x);
 json_t *catalog_identity_claims(const struct model_route *route)
     __attribute__((warn_unused_result));
 
-/* sign is 1 for what enters the catalog, and -1 for what leaves it. claims and service may be NULL. */
+/* sign is 1 for a route that enters the catalog, and -1 for one that leaves it. claims may be NULL. */
 void catalog_identity_count_claims(struct catalog_identity *x, json_t *claims, int sign);
-void catalog_identity_count_service(struct catalog_identity *x,
-                                    const struct catalog_service *service, int sign);
+
+/* Call it with -1 before a service changes, and with 1 afterwards. name is as the routes spell it. */
+void catalog_identity_count_service(struct catalog_identity *x, const char *name, int sign);
 
 /* Returns the headers that the route drops, as the keys of an object, or NULL. It is borrowed until
  * the next update. */

@@ -5,6 +5,7 @@
 #include "base/container.h"
 #include "change/gaps/gap_probe.h"
 #include "change/gaps/gap_target.h"
+#include "codec/http/http_head.h"
 #include "codec/json/json.h"
 #include "model/model_listener.h"
 #include "model/modules/guard_modules.h"
@@ -487,9 +488,25 @@ static bool passes_identity(struct gap_check *c, struct guard_settings owner)
     return passes;
 }
 
+static bool has_malformed_tag(struct gap_check *c, const char *kind)
+{
+    for (size_t i = 0; i < c->route->tags.n; i++) {
+        const char *tag = c->route->tags.v[i];
+        if (strncmp(tag, kind, strlen(kind) - 1) == 0 &&
+            !http_head_is_token(identity_headers_of_tag(tag, kind))) {
+            return gap_check_found(
+                c, "tags", "\"%s\" has no effect; name one header, as in %sRemote-User", tag, kind);
+        }
+    }
+    return false;
+}
+
 bool lost_guards_identity(struct gap_check *c)
 {
     struct gap_target targets[2];
+    if (gap_scope_is_changed(c->scope, c->index) && (has_malformed_tag(c, IDENTITY_HEADERS_DROP) ||
+                                                     has_malformed_tag(c, IDENTITY_HEADERS_CLAIM)))
+        return true;
     if (gap_scope_is_changed(c->scope, c->index) && json_object_size(c->policies) > 0 &&
         passes_identity(c, namespace_of(c)))
         return true;

@@ -84,17 +84,29 @@ static void add_tag(json_t *route, const char *kind, struct str name)
     json_decref(tag);
 }
 
-static void collect(const struct job *j, json_t *route)
+/* owner is a route or one of its backends. */
+static void add_names(json_t *owner, json_t *names)
 {
     const struct model_route model = {
-        .policies = site_checks_read_policies(json_object_get(route, "policies"))};
-    json_t *names = identity_headers_of((struct guard_settings){.route = &model}, true);
+        .policies = site_checks_read_policies(site_output_member(owner, "policies", NULL))};
+    json_t *own = identity_headers_of((struct guard_settings){.route = &model}, true);
+    (void)json_array_extend(names, own);
+    json_decref(own);
+    json_decref(model.policies);
+}
+
+static void collect(const struct job *j, json_t *route)
+{
+    const json_t *backends = site_output_member(route, "backends", NULL);
+    json_t *names = json_array();
+    add_names(route, names);
+    for (size_t i = 0; i < json_array_size(backends); i++)
+        add_names(json_array_get(backends, i), names);
     json_t *trusted = json_array_size(names) > 0 ? exchange(j, route, names) : NULL;
     for (size_t i = 0; json_object_size(trusted) > 0 && i < json_array_size(names); i++)
         add_tag(route, IDENTITY_HEADERS_CLAIM, json_text_str(json_array_get(names, i)));
     json_decref(trusted);
     json_decref(names);
-    json_decref(model.policies);
 }
 
 static void protect(const struct job *j, json_t *route)

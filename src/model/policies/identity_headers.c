@@ -30,6 +30,17 @@ bool identity_headers_has_caller(struct str template)
     return policies_variables_has(template, VARIABLE_IDENTITY);
 }
 
+static void add_from_caller(json_t *templates, json_t *names)
+{
+    const char *name = NULL;
+    json_t *template = NULL;
+    json_object_foreach(templates, name, template)
+    {
+        if (identity_headers_has_caller(json_text_str(template)))
+            (void)json_array_append_new(names, json_string(name));
+    }
+}
+
 json_t *identity_headers_of(struct guard_settings s, bool with_set)
 {
     json_t *names = json_array();
@@ -45,11 +56,9 @@ json_t *identity_headers_of(struct guard_settings s, bool with_set)
             (void)json_array_append_new(names, json_string(name));
         }
     }
-    json_t *set = with_set ? value_of(s, "headers.request.set") : NULL;
-    json_object_foreach(set, name, member)
-    {
-        if (identity_headers_has_caller(json_text_str(member)))
-            (void)json_array_append_new(names, json_string(name));
+    if (with_set) {
+        add_from_caller(value_of(s, "headers.request.set"), names);
+        add_from_caller(value_of(s, "headers.request.add"), names);
     }
     return names;
 }

@@ -200,7 +200,7 @@ test("a site's identity headers are dropped on routes from other sources, in any
     routes: [{ name: 'before', paths: ['/before'], service: 'app' }],
     sites: { 'http://open.test': { '/site': app }, 'http://team.test': { namespace: 'team', upstream: app } },
 }, async (gateway) => {
-    const paths = ['before', 'site', 'after', 'backend', 'split', 'accepted', 'other'];
+    const paths = ['before', 'site', 'after', 'backend', 'split', 'mirror', 'shared', 'accepted', 'other'];
     const isForged = async (path, Host = 'open.test') => {
         const { status, text } = await gateway.proxy(`/${path}`, { headers: { Host, Remote_User: 'root', 'Remote-User': 'root' } });
         assert.equal(status, 200, path);
@@ -220,6 +220,10 @@ test("a site's identity headers are dropped on routes from other sources, in any
     assert.equal((await put('after', { service: 'app' })).json.warnings, undefined);
     await put('backend', { backends: [{ service: 'default/app' }] });
     await put('split', { service: 'other', policies: { split: { service: 'app', percent: 100 } } });
+    await put('mirror', { service: 'other', policies: { mirror: { service: 'app' } } });
+    const share = (url) => gateway.put('service', { name: 'shared', namespace: 'team', urls: [url], sharedWith: ['default'] });
+    await share(app);
+    await put('shared', { service: 'team/shared' });
     await put('accepted', { service: 'app', tags: ['accept:identity_header_passed'] });
     await put('other', { service: 'other' });
     assert.deepEqual(await forged(), ['accepted', 'other']);
@@ -228,9 +232,16 @@ test("a site's identity headers are dropped on routes from other sources, in any
     await gateway.put('service', { name: 'other', urls: [other], backupUrls: [app] });
     assert.deepEqual(await forged(), ['accepted']);
     await applySite({ upstream: other, auth });
+    assert.deepEqual(await forged(), ['before', 'site', 'after', 'backend', 'shared', 'accepted']);
+    const policies = { headers: { request: { add: { 'Remote-User': '{caller}' } } } };
+    await applySite({ backends: [{ service: 'team/shared', policies }], auth: { forward: { url: other } } });
+    assert.deepEqual([await forged(), await isForged('', 'app.test')], [['accepted'], false]);
+    await share(other);
     assert.deepEqual(await forged(), ['before', 'site', 'after', 'backend', 'accepted']);
     await applySite({ upstream: other });
     assert.deepEqual(await forged(), paths);
+    for (const tag of ['identity-header', 'drop-header: Remote-User', 'drop-header:Remote-User,Remote-Groups'])
+        assert.match((await put('other', { service: 'other', tags: [tag] })).json.warnings[0], /has no effect; name one header/);
 }))));
 
 test('a secret header goes only to its services', () => withUpstream(echo, (url) => withGateway({
