@@ -84,9 +84,9 @@ static const char *contested_host(const json_t *domain, const json_t *stored)
     const bool may_win = json_integer_value(json_object_get(domain, "priority")) >=
                          json_integer_value(json_object_get(stored, "priority"));
     for (size_t i = 0; i < json_array_size(patterns); i++) {
-        const struct str other = json_text_str(json_array_get(patterns, i));
-        if (str_eq_nocase(own, other) || (may_win && covers(own, other)))
-            return other.p;
+        const struct str theirs = json_text_str(json_array_get(patterns, i));
+        if (str_eq_nocase(own, theirs) || (may_win && covers(own, theirs)))
+            return theirs.p;
     }
     return NULL;
 }
