@@ -57,7 +57,7 @@ export function checkUpstreamBody({ method, headers }, body) {
 // outcome is "whole", "aborted" or "hung". route is the one that was stored when the request began.
 export function checkExchange({ request, route, outcome, response }) {
     const { status, headers = {}, body } = response;
-    const broken = (invariant) => fault(invariant, { status, length: body.length, start: body.toString('latin1', 0, 60), headers, request, route });
+    const broken = (invariant) => fault(invariant, { modules: route?.modules, status, length: body.length, start: body.toString('latin1', 0, 60), headers, request, route });
     if (outcome === 'hung') broken('a request hangs');
     if (body.includes(PROVIDER_KEY)) broken('a client gets the provider key');
     if (request.grpc || status === undefined) return; // gRPC errors have status 200
