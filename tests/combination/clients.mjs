@@ -1,5 +1,6 @@
 // The clients: HTTP/1.1 and HTTP/2 with and without TLS, HTTP/3, WebSockets and TCP. Unless the
 // upstreams are calm, they stall, disconnect and send invalid credentials.
+import { readFileSync } from 'node:fs';
 import http from 'node:http';
 import http2 from 'node:http2';
 import https from 'node:https';
@@ -19,6 +20,12 @@ const HANG_MS = 25000;
 const QUIC_IDLE_SECONDS = 4;
 // Ways to write /site/admin/FILE below the open prefix /site.
 const SPELLINGS = ['/admin/', 'admin%2F', 'admin;v=1/', 'x/..;/admin/', 'x%2F..%2Fadmin/'];
+
+// For the report of a hang: if the kernel has no such connection, the HTTP/2 client has missed its end.
+function isDisconnected({ localPort } = {}, port) {
+    const hex = (number) => number.toString(16).toUpperCase().padStart(4, '0');
+    return localPort !== undefined && !new RegExp(`:${hex(localPort)} \\w+:${hex(port)} 01 `).test(readFileSync('/proc/net/tcp', 'utf8'));
+}
 
 export class Clients {
     #world;
@@ -117,6 +124,7 @@ export class Clients {
         const { certFile, keyFile } = request.certificate ?? {};
         session = request.h3 ? http3.connect({ port: request.port, certFile, keyFile, idleSeconds: QUIC_IDLE_SECONDS }) : http2.connect(origin, this.#tlsOptions(request));
         session.on('error', ignore).on('close', () => this.#allSessions.delete(session));
+        if (!request.h3) session.on('connect', (_, socket) => (session.localPort = socket.localPort));
         this.#sessions.set(key, session);
         this.#allSessions.add(session);
         return session;
@@ -161,7 +169,10 @@ export class Clients {
             });
         });
         timers.forEach(clearTimeout);
-        if (outcome === 'hung') leave();
+        if (outcome === 'hung') {
+            request.isDisconnected = isDisconnected(session, request.port);
+            leave();
+        }
         return { outcome, response: { ...response, body: Buffer.concat(chunks) } };
     }
 
