@@ -178,18 +178,22 @@ export const FILTERS = {
         export function requestModifier(c) { seen.add(c); }
         export function responseModifier(c) { c.upstream().headers.set("x-shared", String(seen.has(c))); }`,
     // Its scope is the namespace, and it has background timers. All requests pipeline over one connection.
+    // A limit that stops its last user resets that, so it reconnects like a database client.
     socket: `import net from "node:net";
         let socket, rest = "";
         const waiting = [];
         const open = () => net.connect(ECHO_PORT, "127.0.0.1").on("data", (chunk) => {
             const lines = (rest + chunk).split("\\n");
             rest = lines.pop();
-            for (const line of lines) waiting.shift()(line);
+            for (const line of lines) waiting.shift().resolve(line);
+        }).on("error", (error) => {
+            [socket, rest] = [undefined, ""];
+            for (const { reject } of waiting.splice(0)) reject(error);
         });
         export async function requestModifier(c) {
             const id = String(Math.random());
             await nap();
-            const echoed = await new Promise((done) => waiting.push(done) && (socket ??= open()).write(id + "\\n"));
+            const echoed = await new Promise((resolve, reject) => waiting.push({ resolve, reject }) && (socket ??= open()).write(id + "\\n"));
             if (echoed !== id) throw new Error("the result of another request");
             c.response().headers.set("x-echoed", "1");
         }`,
