@@ -26,6 +26,16 @@ enum {
     LONG_SUBJECT = 16 * 1024,
     /* A plain search of a long subject takes time too. The interpreter's 100 million steps take more. */
     SUSPECT_SEARCH_MS = 500,
+    STEPS = 100 * 1000 * 1000, /* after which the engine gives up */
+    WORDS = 128,               /* of the interpreter's stack frame; more than a CPU has registers */
+    FALLS_MIN = 4,
+};
+
+/* A register or a word of the stack, since it last rose. */
+struct countdown {
+    uint32_t first;
+    uint32_t last;
+    uint32_t falls;
 };
 
 uintptr_t jsc_code_start(void) __asm__("_ZN3JSC36startOfFixedExecutableMemoryPoolImplEv")
@@ -41,10 +51,12 @@ static struct {
     uint64_t refilled_ms; /* when the budget will be full again */
     volatile sig_atomic_t match_ms;
     volatile sig_atomic_t longest_ms;
+    volatile sig_atomic_t is_cut_off;
+    struct countdown countdowns[WORDS];
 } watch;
 
 /* The engine's compiler threads match patterns too. */
-static _Thread_local volatile sig_atomic_t is_interpreting;
+static _Thread_local const uint32_t *volatile interpreter_stack; /* NULL: it does not run */
 static _Thread_local bool is_watched;
 
 /* Such a match trips the circuit breaker, whatever its result. */
@@ -74,17 +86,22 @@ unsigned regexp_watch_interpret(void *pattern, uintptr_t subject, uintptr_t subj
     const bool is_long = (uint32_t)subject_shape >= LONG_SUBJECT;
     const long before = is_long ? touched_bytes() : 0;
     const sig_atomic_t earlier_ms = is_watched ? watch.longest_ms : 0;
-    is_interpreting = true;
+    const bool was_cut_off = is_watched && watch.is_cut_off;
+    interpreter_stack = __builtin_frame_address(0);
     const unsigned offset = interpret(pattern, subject, subject_shape, start, output);
-    is_interpreting = false;
+    interpreter_stack = NULL;
     const bool has_failed = offset == UINT_MAX;
     if (is_long && has_failed && touched_bytes() - before >= SUSPECT_STACK_BYTES) {
         watch.longest_ms = MAX(watch.longest_ms, REGEXP_WATCH_SUSPECT_MS);
+        watch.is_cut_off = true;
     } else if (is_watched && !exceeds_ceiling() &&
-               (!has_failed || (is_long && watch.match_ms < SUSPECT_SEARCH_MS))) {
+               (!has_failed ||
+                (is_long && !watch.is_cut_off && watch.match_ms < SUSPECT_SEARCH_MS))) {
         watch.match_ms = 0; /* it was not cut off */
         watch.longest_ms = earlier_ms;
     }
+    if (is_watched && !has_failed)
+        watch.is_cut_off = was_cut_off;
     return offset;
 }
 
@@ -96,6 +113,34 @@ static bool is_in_generated_code(const ucontext_t *context)
     const uintptr_t pc = (uintptr_t)context->uc_mcontext.gregs[REG_RIP];
 #endif
     return pc >= watch.code_start && pc < watch.code_end;
+}
+
+static __attribute__((no_sanitize("address"))) uint32_t word_at(const ucontext_t *context, int i)
+{
+    if (interpreter_stack != NULL)
+        return interpreter_stack[-1 - i];
+#ifdef __aarch64__
+    return i < (int)ARRAY_LEN(context->uc_mcontext.regs) ? (uint32_t)context->uc_mcontext.regs[i]
+                                                         : 0;
+#else
+    return i < REG_RSP ? (uint32_t)context->uc_mcontext.gregs[i] : 0;
+#endif
+}
+
+/* The engine counts its steps down, in a register of generated code or in the interpreter's frame.
+ * The place varies, so look for any word that has fallen steadily from about STEPS to a quarter. */
+static void follow_countdowns(const ucontext_t *context)
+{
+    for (int i = 0; i < WORDS; i++) {
+        struct countdown *c = &watch.countdowns[i];
+        const uint32_t value = word_at(context, i);
+        if (watch.match_ms == 0 || value > c->last || c->first > STEPS)
+            *c = (struct countdown){value, value, 0};
+        c->falls += value < c->last;
+        c->last = value;
+        if (c->first > STEPS / 2 && c->falls >= FALLS_MIN && value < STEPS / 4)
+            watch.is_cut_off = true;
+    }
 }
 
 static bool take_budget(const struct script_vm *vm, uint64_t ms)
@@ -113,10 +158,12 @@ static void on_sample(int signum, siginfo_t *info, void *context)
     const struct script_vm *vm = watch.vm;
     (void)signum;
     (void)info;
-    if (vm == NULL || vm->entry == NULL || !(is_interpreting || is_in_generated_code(context))) {
+    if (vm == NULL || vm->entry == NULL ||
+        !(interpreter_stack != NULL || is_in_generated_code(context))) {
         watch.match_ms = 0;
         return;
     }
+    follow_countdowns(context);
     watch.match_ms += SAMPLE_MS;
     if (watch.match_ms < REGEXP_WATCH_SUSPECT_MS)
         return;
@@ -126,8 +173,10 @@ static void on_sample(int signum, siginfo_t *info, void *context)
         vm->host.progressed(vm->host.user);
 }
 
-uint32_t regexp_watch_take_ms(void)
+uint32_t regexp_watch_take_ms(bool *is_cut_off)
 {
+    *is_cut_off = watch.is_cut_off;
+    watch.is_cut_off = false;
     const uint32_t ms = (uint32_t)watch.longest_ms;
     watch.match_ms = 0;
     watch.longest_ms = 0;

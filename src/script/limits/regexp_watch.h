@@ -7,6 +7,7 @@
 #ifndef SCRIPT_LIMITS_REGEXP_WATCH_H
 #define SCRIPT_LIMITS_REGEXP_WATCH_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct script_vm;
@@ -20,7 +21,7 @@ void regexp_watch_start(struct script_vm *vm);
 void regexp_watch_stop(const struct script_vm *vm);
 
 /* Returns the duration of the longest suspect match since the last call, or 0. Call it whenever
- * JavaScript polls or returns. */
-uint32_t regexp_watch_take_ms(void);
+ * JavaScript polls or returns. *is_cut_off tells whether one came close to the engine's limits. */
+uint32_t regexp_watch_take_ms(bool *is_cut_off);
 
 #endif

@@ -148,10 +148,11 @@ static bool admits_requests(enum script_function f)
 }
 
 /* Terminates a request's code after a match that the engine may have cut off. A raised limit allows
- * the match, except where "no match" could admit the request. The burst allowance never does. */
+ * one that is only slow, except in a guard. The burst allowance never does. */
 static void check_matches(struct vm_entry *e)
 {
-    const uint32_t ms = regexp_watch_take_ms();
+    bool is_cut_off = false;
+    const uint32_t ms = regexp_watch_take_ms(&is_cut_off);
     struct script_run *r = e->blamed;
     if (ms == 0 || r == NULL || e->stopped != SCRIPT_OK || r->module->bounds_work ||
         r->function == SCRIPT_TOP_LEVEL || r->function == SCRIPT_SCHEDULED)
@@ -164,7 +165,7 @@ static void check_matches(struct vm_entry *e)
     };
     if (vm->host.log != NULL)
         vm->host.log(vm->host.user, &e->site, &line);
-    if (ms < r->module->limits.cpu_ms && !admits_requests(r->function))
+    if (!is_cut_off && ms < r->module->limits.cpu_ms && !admits_requests(r->function))
         return;
     e->stopped = SCRIPT_CPU;
     r->has_long_match = true;

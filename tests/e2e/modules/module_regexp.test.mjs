@@ -40,6 +40,16 @@ test('a raised limit allows a long match in an application, but not in the same 
         await gateway.logged(/m: a regular expression in \w+ took too long/);
     }));
 
+for (const [engine, pattern] of [['generated code', '/^(a+)+$|forbidden/'], ['the interpreter', '/^(a+)+$|(?<=-)forbidden/']]) {
+    test(`a cut-off in ${engine} fails an application, whatever the limits`, () =>
+        withGateway({ workers: 1, limits: { module_cpu_ms: 60000, hang_cpu_ms: 90000 } }, async (gateway) => {
+            await gateway.module('m', `export default { fetch: (q) => new Response(${pattern}.test(q.url.split("?")[1]) ? "denied" : "admitted") };`);
+            await gateway.put('route', { name: 'm', paths: ['/'], modules: ['m'] });
+            assert.equal((await gateway.proxy('/?a-forbidden')).text, 'denied');
+            assert.match((await gateway.proxy(`/?${'a'.repeat(40)}-forbidden`, { timeout: 180000 })).text, /module_cpu_limit/);
+        }));
+}
+
 test('a slow search that finds its text is no cut-off', () =>
     withGateway({ workers: 1, limits: { module_cpu_ms: 60000, hang_cpu_ms: 90000 } }, async (gateway) => {
         await gateway.module('m', 'export const requestHandler = () => new Response(/(?<=token=)\\w+/.exec("lorem ipsum ".repeat(1e6) + "token=abc")[0]);');
