@@ -63,6 +63,19 @@ static void restart_cpu_limit(struct vm_entry *e, uint64_t cpu_ms)
         e->shared_ns = e->started_ns;
 }
 
+/* Each command has its own CPU limit. In a pause the engine defers a termination, which then ends the
+ * request. */
+static void after_command(void)
+{
+    struct script_vm *vm = inspector.vm;
+    if (vm->entry == NULL)
+        return;
+    restart_cpu_limit(vm->entry, vm->entry->cpu_ms);
+    if (vm->entry->stopped == SCRIPT_CPU && vm->entry->program == NULL)
+        vm_entry_resume(vm->entry);
+    vm->host.progressed(vm->host.user);
+}
+
 /* Calls that follow each other closely belong to one pause, so that their roundings do not add up. */
 static uint64_t pause_start_ns(void)
 {
@@ -139,7 +152,7 @@ void script_inspector_add(const struct realm *realm, const struct model_module *
     if (inspector.vm == NULL)
         return;
     if (inspector.ns == NULL)
-        jsc_inspector_start(inspector.engine, serve_paused);
+        jsc_inspector_start(inspector.engine, serve_paused, after_command);
     free(inspector.ns);
     inspector.ns = mem_strdup(realm->ns);
     timeout_set(&inspector.poll, POLL_MS);

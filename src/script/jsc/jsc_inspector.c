@@ -12,6 +12,7 @@
 #define SINGLETON       "_ZN9Inspector15RemoteInspector9singletonEv"
 #define START           "_ZN9Inspector15RemoteInspector5startEv"
 #define CYCLE           "_ZN3WTF7RunLoop5cycleEj"
+#define DISPATCH        "_ZN9Inspector17BackendDispatcher8dispatchERKN3WTF6StringE"
 #define SET_DEFAULT     "JSRemoteInspectorSetInspectionEnabledByDefault"
 #define SET_INSPECTABLE "JSGlobalContextSetInspectable"
 #define NEW_SOCKET      "g_socket_new_from_fd"
@@ -27,12 +28,14 @@ void jsc_inspector_connect(void *client, const char *address, uint16_t port, voi
 void *jsc_inspector_connected(void *client, void *result, GError **error)
     INTERPOSE("g_socket_client_connect_to_host_finish");
 int jsc_inspector_cycle(unsigned mode) INTERPOSE(CYCLE);
+void jsc_inspector_dispatch(void *dispatcher, const void *message) INTERPOSE(DISPATCH);
 
 static struct {
     int fd;
     connected_fn done;
     void *user;
     void (*on_paused)(void);
+    void (*after_command)(void);
 } inspector;
 
 static interpose_fn find(const char *symbol)
@@ -43,8 +46,8 @@ static interpose_fn find(const char *symbol)
 
 bool jsc_inspector_is_available(struct err *e)
 {
-    static const char *const symbols[] = {SINGLETON,       START,      CYCLE,         SET_DEFAULT,
-                                          SET_INSPECTABLE, NEW_SOCKET, NEW_CONNECTION};
+    static const char *const symbols[] = {SINGLETON,   START,           CYCLE,      DISPATCH,
+                                          SET_DEFAULT, SET_INSPECTABLE, NEW_SOCKET, NEW_CONNECTION};
     for (size_t i = 0; i < ARRAY_LEN(symbols); i++) {
         if (dlsym(RTLD_NEXT, symbols[i]) == NULL) {
             (void)err_set(e, ERR_UNAVAILABLE,
@@ -87,15 +90,24 @@ int jsc_inspector_cycle(unsigned mode)
     return CYCLE_CONTINUE;
 }
 
+/* Replaces the function that executes one command. One read of the socket may execute several. */
+void jsc_inspector_dispatch(void *dispatcher, const void *message)
+{
+    ((void (*)(void *, const void *))find(DISPATCH))(dispatcher, message);
+    if (inspector.after_command != NULL)
+        inspector.after_command();
+}
+
 void jsc_inspector_prepare_process(void)
 {
     ((void (*)(bool))find(SET_DEFAULT))(false);
 }
 
-void jsc_inspector_start(int fd, void (*on_paused)(void))
+void jsc_inspector_start(int fd, void (*on_paused)(void), void (*after_command)(void))
 {
     inspector.fd = fd;
     inspector.on_paused = on_paused;
+    inspector.after_command = after_command;
     ((void (*)(void *))find(START))(((void *(*)(void))find(SINGLETON))());
     if (inspector.done != NULL)
         inspector.done(NULL, NULL, inspector.user);

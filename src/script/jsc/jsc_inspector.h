@@ -17,7 +17,7 @@ void jsc_inspector_prepare_process(void);
 
 /* Starts the inspector, which takes the connected socket. While JavaScript is paused, it calls
  * on_paused repeatedly, which must call jsc_inspector_work(). */
-void jsc_inspector_start(int fd, void (*on_paused)(void));
+void jsc_inspector_start(int fd, void (*on_paused)(void), void (*after_command)(void));
 
 /* Check and run the GLib context, without blocking. */
 bool jsc_inspector_has_work(void);

@@ -418,6 +418,13 @@ static void recover(struct realm *r)
     }
 }
 
+void vm_entry_resume(struct vm_entry *e)
+{
+    e->stopped = SCRIPT_OK;
+    set_slice(e->realm->shard, default_slice(e->cpu_ms));
+    recover(e->realm);
+}
+
 /* Collects after a failure. JavaScriptCore collects the garbage of a failed call only after about
  * as much is allocated again. The failing request is likely to repeat, and would soon leave no
  * memory for healthy ones. */

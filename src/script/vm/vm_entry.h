@@ -66,6 +66,9 @@ void vm_entry_load(struct vm_entry *e, const struct script_module *module);
 JSValueRef vm_entry_call(struct vm_entry *e, enum realm_function f, size_t argc,
                          const JSValueRef *argv);
 
+/* Lets the entry go on after the CPU limit has terminated a debugger's command within it. */
+void vm_entry_resume(struct vm_entry *e);
+
 /* Ends the entry. Returns SCRIPT_OK, or the limit that terminated it. */
 enum script_status vm_entry_end(struct vm_entry *e);
 

@@ -151,6 +151,12 @@ test('dgate dev --inspect', async (t) => {
         assert.doesNotMatch(dev.output, /worker-|debugger does not/);
     });
 
+    await session('an endless command leaves the next one its own CPU limit', async (c) => {
+        const evaluate = (expression) => c.call('Runtime.evaluate', { expression });
+        const [, next] = await Promise.allSettled(['for (;;);', '{ let n = 0; while (n < 1e5) n++; n }'].map(evaluate));
+        assert.equal(next.reason ?? next.value.result.value, 1e5);
+    });
+
     await t.test('the port rejects web pages, and names a conflict', async () => {
         const list = `${url.replace('ws', 'http')}/json/list`;
         assert.equal((await request(list, { headers: { Host: 'localhost' } })).json[0].webSocketDebuggerUrl, `${url}/dgate`);
