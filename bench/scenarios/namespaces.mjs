@@ -10,7 +10,7 @@ export const names = ['namespace-memory', 'namespace-state', 'namespace-fairness
 const NAMESPACES = 500;
 const WARM = 10; // the first namespaces pay for the VM and the shared bytecode
 const SAMPLE = 100;
-const SETTLE_MS = 1500;
+const SETTLE_MS = 25000; // until the start-up code is freed
 
 const get = (side, namespace, path) => request(side.url + path, { headers: { Host: `${namespace}.bench.test` } });
 
@@ -49,7 +49,7 @@ async function density(side, wanted) {
     const before = await kibAfter(all.slice(0, WARM));
     const after = await kibAfter(all.slice(WARM, WARM + SAMPLE));
     if (wanted('namespace-memory'))
-        addValue('namespace-memory', 'memory per namespace with a small module', (after - before) / SAMPLE, 'KiB', { target: 650 });
+        addValue('namespace-memory', 'memory per namespace with a small module, after 25 s', (after - before) / SAMPLE, 'KiB', { target: 600 });
     if (!wanted('namespace-state')) return;
     const kib = await kibAfter(all.slice(WARM + SAMPLE));
     const kept = (await visit(side, all)).filter((count) => count === 2).length;

@@ -16,6 +16,7 @@ enum {
     SWEEP_POLLS = 400,
     GLIB_ITERATIONS = 16,
     BUSY_TICKS_MAX = 5,
+    AGING_TICKS = 17,      /* the engine frees most unused code only when it is 15 s old */
     STEP = 3 * MIB,        /* growth that makes a periodic collection due earlier */
     SMALL_HEAP = 32 * MIB, /* a synchronous collection takes milliseconds */
     BUSY_SHARE = 200,      /* periodic collections take at most 1/200 of the time */
@@ -135,6 +136,12 @@ static bool is_settled(const struct script_vm *vm)
     return vm->collector.polls >= SETTLE_POLLS || !timeout_is_set(&vm->collector.poll);
 }
 
+void heap_collector_add_realm(struct script_vm *vm)
+{
+    if (vm->current != NULL && vm->current->realms.count > 1)
+        vm->collector.aging_ticks = AGING_TICKS;
+}
+
 /* Objects that die after surviving a collection, such as those of a request that awaited, need a
  * full collection. */
 void heap_collector_housekeep(struct script_vm *vm, bool is_busy)
@@ -142,7 +149,8 @@ void heap_collector_housekeep(struct script_vm *vm, bool is_busy)
     struct heap_collector *c = &vm->collector;
     run_timers(vm);
     note_growth(c, vm->heap_bytes);
-    c->busy_ticks += is_busy;
+    const bool has_aged = c->aging_ticks > 0 && --c->aging_ticks == 0;
+    c->busy_ticks += is_busy || has_aged;
     if (vm->current == NULL || (c->busy_ticks == 0 && !c->has_dropped) || !is_settled(vm))
         return;
     const size_t growth = vm->heap_bytes;

@@ -24,6 +24,8 @@ struct heap_collector {
     uint64_t cost_us;    /* an estimate if it was concurrent */
     uint32_t busy_ticks; /* housekeeping ticks with JavaScript since it started */
     bool has_dropped;    /* a program or realm was dropped since then */
+
+    uint32_t aging_ticks; /* until the start-up code of the newest realm can be freed */
     struct timeout poll;
 };
 
@@ -35,6 +37,10 @@ void heap_collector_finish(struct script_vm *vm);
 
 /* Reports that the current JavaScript engine instance was replaced. */
 void heap_collector_reset(struct script_vm *vm);
+
+/* Schedules a collection for the start-up code of a new realm, which is a fifth of its memory. A
+ * single realm is not worth one. */
+void heap_collector_add_realm(struct script_vm *vm);
 
 /* Call it with each housekeeping tick. is_busy: JavaScript has run since the last one. */
 void heap_collector_housekeep(struct script_vm *vm, bool is_busy);

@@ -110,6 +110,7 @@ static struct realm *create(struct js_engine *engine, struct str ns)
     script_queue_share_init(&r->share);
     r->last_use = ++r->vm->uses;
     hmap_add(&engine->realms, &r->node, str_of(r->ns));
+    heap_collector_add_realm(r->vm);
     mmap_set_allowance(script_vm_budget(r->vm) - r->vm->limits.heap_bytes);
     loop_schedule(r->vm->loop, &r->vm->eviction);
     return r;
