@@ -143,6 +143,7 @@ export let moveBody: (b: Body) => Content | Stream;
 // The body of a copy.
 export let shareBody: (b: Body) => Content | Stream;
 export let hasBody: (b: Body) => boolean;
+export let setEmptyBody: (b: Body) => void;
 // Whether a copy of its body would have to buffer a stream.
 export let isStreamed: (b: Body) => boolean;
 // Whether it is that stream, and nobody has read of it.
@@ -186,6 +187,7 @@ export abstract class Body {
         };
         ownerOf = (b) => b.#owner;
         hasBody = (b) => b.#stream !== undefined || b.#content !== null;
+        setEmptyBody = (b) => void (b.#content = "");
         isStreamed = (b) => b.#stream !== undefined || b.#content instanceof NativeStream;
         isUntouched = (b, stream) => b.#stream !== undefined && b.#stream === stream && !b.bodyUsed && !stream.locked;
         // Takes the content of an untouched WholeStream, without creating the stream.

@@ -3,7 +3,7 @@
 import { currentRequest } from "../current";
 import { combinedEntries, dropHeader, type Headers } from "../fields";
 import { Encoding, host, Text } from "../host";
-import { hasBody } from "../web/body";
+import { hasBody, setEmptyBody } from "../web/body";
 import { ReceivedBody } from "../web/received_body";
 import { isRequest, type Request } from "../web/request";
 import { headerLines, Response } from "../web/response";
@@ -60,8 +60,9 @@ export const departures = {
     },
 };
 
-// Gives the client's request the headers that it has on Cloudflare.
-export function prepareRequest({ headers, method }: Request): void {
+// Gives the client's request the headers and the body that it has on Cloudflare.
+export function prepareRequest(request: Request): void {
+    const { headers, method } = request;
     const { handle } = currentRequest();
     for (const name of ["host", "content-length"]) {
         const value = headers.get(name);
@@ -69,6 +70,7 @@ export function prepareRequest({ headers, method }: Request): void {
         if (value !== null) headers.append(name, value); // now listed
     }
     if (method === "GET" || method === "HEAD") dropHeader(headers, "content-length"); // they have no body
+    else if (!hasBody(request) && headers.has("content-length")) setEmptyBody(request);
     convertValues(headers, fromUtf8);
     headers.set("cf-connecting-ip", host.text(handle, Text.RemoteAddress));
     headers.set("cf-ipcountry", host.text(handle, Text.Country) || "XX");

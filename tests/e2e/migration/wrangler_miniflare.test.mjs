@@ -52,6 +52,7 @@ const CASES = {
     fetchApi: `[new Response("", { status: 204 }).status, new Response("", { status: 404 }).statusText, new Headers({ a: "日" }).get("a"), new Request("http://a/", { method: "patch" }).method,
         new Request(new Request("http://a/", { cf: { cacheTtl: 5 } })).cf, Object.fromEntries(request.headers).host, request.headers.get("cf-connecting-ip")]`,
     length: '[request.headers.get("content-length"), Object.fromEntries(request.headers)["content-length"]]',
+    upload: 'request.body && KV.put("upload", request.body).then(() => KV.get("upload"))',
     utf8: 'new Response(request.headers.get("x-note"), { headers: { "x-note": "é日" } })',
     gzip: 'new Response("plain", { headers: { "content-encoding": "gzip" } })',
     manual: 'new Response(new Response("packed").body.pipeThrough(new CompressionStream("gzip")), { encodeBody: "manual", headers: { "content-encoding": "gzip" } })',
@@ -104,7 +105,8 @@ test('variables, bundling, KV, service bindings and the Fetch API', (t) => withU
     assert.match(dev.output, /yaml: live/);
     const headers = { 'accept-encoding': 'gzip', 'x-note': Buffer.from('é').toString('latin1') };
     const post = { method: 'POST', body: 'body' };
-    const requests = [...Object.keys(CASES).map((name) => [`/${name}`, { headers }]), '/gzip', '/shared', ['/length', post], ['/proxy', post], ['/forward', post], '/url/https://a.example/@b%2Fc?d=%20'];
+    const requests = [...Object.keys(CASES).map((name) => [`/${name}`, { headers }]), '/gzip', '/shared', ...['/upload', '/proxy', '/forward'].map((path) => [path, { method: 'PUT', body: '' }]),
+        ['/length', post], ['/proxy', post], ['/forward', post], '/url/https://a.example/@b%2Fc?d=%20'];
     assert.equal((await differences(dev, miniflare, requests)).join('\n'), '');
 }));
 
