@@ -143,6 +143,8 @@ fuzz-import: deps-test ## give the nginx and Caddy importers 50,000 mutated file
 	MUTATIONS=50000 node tests/e2e/migration/site_import_fuzz.test.mjs
 
 test-databases: deps-databases release ## run database clients in modules against PostgreSQL, Redis, MariaDB and OpenLDAP (needs npm)
+	@# Otherwise the files would all install the packages at once.
+	node -e 'import("./tests/interop/packages/install.mjs").then(({ install }) => install())'
 	tools/test-e2e tests/databases/*.test.mjs
 
 test-http3: deps-package ## test and lint HTTP/3 in Debian 13; FROM_DIST=1 takes the build of "make dist" (needs root and Go)
