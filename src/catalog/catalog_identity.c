@@ -5,6 +5,7 @@
 #include "catalog/catalog_backends.h"
 #include "catalog/catalog_route.h"
 #include "catalog/catalog_service.h"
+#include "codec/json/json.h"
 #include "model/policies/identity_headers.h"
 #include "model/policies/policies.h"
 #include "model/routes/backends.h"
@@ -12,6 +13,7 @@
 
 void catalog_identity_finish(struct catalog_identity *x)
 {
+    json_decref(x->by_name);
     json_decref(x->by_service);
     json_decref(x->by_endpoint);
 }
@@ -25,11 +27,9 @@ struct listing {
 static void add_service(void *user, enum model_kind kind, const char *name, const char *path)
 {
     const struct listing *l = user;
-    const size_t len = strlen(l->ns);
-    const bool has_own_namespace = strncmp(name, l->ns, len) == 0 && name[len] == '/';
     (void)path;
     if (kind == MODEL_SERVICE)
-        (void)json_object_set(l->services, has_own_namespace ? name + len + 1 : name, l->value);
+        (void)json_object_set(l->services, backends_short_name(l->ns, str_of(name)).p, l->value);
 }
 
 /* Returns a new object that has value for each service of the route, such as a mirror. */
@@ -66,13 +66,10 @@ json_t *catalog_identity_claims(const struct model_route *route)
 
 /* --- counts --- */
 
-static void add_counts(json_t *map, const char *key, json_t *counts, int sign)
+static void add_sums(json_t *sums, json_t *counts, int sign)
 {
     const char *name = NULL;
     json_t *count = NULL;
-    if (json_object_get(map, key) == NULL)
-        (void)json_object_set_new_nocheck(map, key, json_object());
-    json_t *sums = json_object_get(map, key);
     json_object_foreach(counts, name, count)
     {
         const json_int_t sum =
@@ -82,6 +79,14 @@ static void add_counts(json_t *map, const char *key, json_t *counts, int sign)
         else
             (void)json_object_del(sums, name);
     }
+}
+
+static void add_counts(json_t *map, const char *key, json_t *counts, int sign)
+{
+    if (json_object_get(map, key) == NULL)
+        (void)json_object_set_new_nocheck(map, key, json_object());
+    json_t *sums = json_object_get(map, key);
+    add_sums(sums, counts, sign);
     if (json_object_size(sums) == 0)
         (void)json_object_del(map, key);
 }
@@ -120,11 +125,13 @@ void catalog_identity_count_claims(struct catalog_identity *x, json_t *claims, i
     const char *service = NULL;
     json_t *counts = NULL;
     if (claims != NULL && x->by_service == NULL) {
+        x->by_name = json_object();
         x->by_service = json_object();
         x->by_endpoint = json_object();
     }
     json_object_foreach(claims, service, counts)
     {
+        add_sums(x->by_name, counts, sign);
         add_counts(x->by_service, service, counts, sign);
         count_endpoints(x, service, counts, sign);
     }
@@ -138,10 +145,18 @@ void catalog_identity_count_service(struct catalog_identity *x, const char *name
 
 /* --- the headers of one route --- */
 
+static void add_trusted(const struct catalog_identity *x, const char *name, json_t *names)
+{
+    char key[SERVICE_URL_ENDPOINT_SIZE];
+    const struct catalog_service *service = find_service(x, name);
+    (void)json_object_update(names, json_object_get(x->by_service, name));
+    for (size_t i = 0; endpoint_at(service, i, key); i++)
+        (void)json_object_update(names, json_object_get(x->by_endpoint, key));
+}
+
 /* Returns a new object. It omits what the route's own policies replace, since they may read it first. */
 static json_t *trusted_by_upstreams(const struct catalog_identity *x, struct guard_settings s)
 {
-    char key[SERVICE_URL_ENDPOINT_SIZE];
     const char *name = NULL;
     json_t *value = NULL;
     void *next = NULL;
@@ -149,10 +164,7 @@ static json_t *trusted_by_upstreams(const struct catalog_identity *x, struct gua
     json_t *services = services_of(s, json_true());
     json_object_foreach(services, name, value)
     {
-        const struct catalog_service *service = find_service(x, name);
-        (void)json_object_update(names, json_object_get(x->by_service, name));
-        for (size_t i = 0; endpoint_at(service, i, key); i++)
-            (void)json_object_update(names, json_object_get(x->by_endpoint, key));
+        add_trusted(x, name, names);
     }
     json_decref(services);
     json_object_foreach_safe(names, next, name, value)
@@ -183,4 +195,49 @@ json_t *catalog_identity_dropped(struct catalog_route *r)
     if (x != NULL && x->version != r->identity.version)
         update(r);
     return r->identity.dropped;
+}
+
+/* --- upstreams that modules choose --- */
+
+json_t *catalog_identity_names(const struct catalog_route *r)
+{
+    const struct catalog_identity *x = r->identity.of_namespace;
+    return x != NULL && json_object_size(x->by_name) > 0 ? x->by_name : NULL;
+}
+
+/* The client may choose the rest of the URL, and make it unparsable. */
+static struct str origin_of(struct str url)
+{
+    return str_slice(url, 0, str_index(url, '/', str_index(url, ':', 0) + strlen("://")));
+}
+
+static bool trusts(const struct catalog_identity *x, const struct catalog_identity_target *to,
+                   const char *name)
+{
+    char key[SERVICE_URL_ENDPOINT_SIZE];
+    if (to->service == NULL) {
+        (void)service_url_endpoint(origin_of(to->url), key);
+        return json_object_get(json_object_get(x->by_endpoint, key), name) != NULL;
+    }
+    json_t *names = json_object();
+    add_trusted(x, to->service, names);
+    const bool is_found = json_object_get(names, name) != NULL;
+    json_decref(names);
+    return is_found;
+}
+
+bool catalog_identity_is_forgeable(struct catalog_route *r,
+                                   const struct catalog_identity_target *to, const char *name)
+{
+    const struct guard_settings s = {r->model, r->ns};
+    if (json_object_get(catalog_identity_dropped(r), name) != NULL ||
+        model_strings_has(&r->model->tags, IDENTITY_HEADERS_ACCEPT) ||
+        !trusts(r->identity.of_namespace, to, name))
+        return false;
+    if (!to->is_fetch)
+        return !identity_headers_is_dropped(s, str_of(name));
+    json_t *own = identity_headers_of(s, false);
+    const bool is_replaced = json_text_has_name(own, str_of(name));
+    json_decref(own);
+    return !is_replaced;
 }

@@ -8,10 +8,11 @@
 struct catalog;
 struct catalog_route;
 
-/* The owner sets catalog, ns, and a version above 0. Both maps count the routes for each header. */
+/* The owner sets catalog, ns, and a version above 0. The maps count the routes for each header. */
 struct catalog_identity {
     const struct catalog *catalog;
     const char *ns;
+    json_t *by_name;     /* {"Remote-User": 2} */
     json_t *by_service;  /* {"app": {"Remote-User": 2}} */
     json_t *by_endpoint; /* {"localhost:3000": {"Remote-User": 2}} */
     uint64_t version;    /* rises when a route may have to drop other headers */
@@ -32,5 +33,19 @@ void catalog_identity_count_service(struct catalog_identity *x, const char *name
 /* Returns the headers that the route drops, as the keys of an object, or NULL. It is borrowed until
  * the next update. */
 json_t *catalog_identity_dropped(struct catalog_route *r);
+
+/* Like catalog_identity_dropped(), for the headers that any upstream of its namespace trusts. */
+json_t *catalog_identity_names(const struct catalog_route *r);
+
+/* An upstream that a module chose. */
+struct catalog_identity_target {
+    const char *service; /* NULL: url */
+    struct str url;
+    bool is_fetch; /* the headers policy does not apply */
+};
+
+/* Returns true if the target trusts that header, and the route has left the client's in place. */
+bool catalog_identity_is_forgeable(struct catalog_route *r,
+                                   const struct catalog_identity_target *to, const char *name);
 
 #endif

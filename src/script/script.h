@@ -337,6 +337,9 @@ struct script_stream_ops {
     /* A module sets or deletes that request header: removes the client's other spellings and
      * trailers of it. Returns false at the arena's limit. May be NULL. */
     bool (*claim_header)(void *user, struct str name);
+    /* Removes the client's identity headers from a fetch() of an upstream that trusts them. May be
+     * NULL. */
+    void (*drop_identity)(void *user, struct str url, struct http_headers *headers);
     /* Returns false if there is no memory for the exchange's bodies and extra more bytes. May be
      * NULL. */
     bool (*hold_body)(void *user, size_t extra);

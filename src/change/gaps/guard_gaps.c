@@ -103,19 +103,12 @@ struct service_search {
     bool is_found;
 };
 
-static struct str without_namespace(const char *ns, struct str service)
-{
-    const bool is_own =
-        str_starts(service, str_of(ns)) && str_starts(str_skip(service, strlen(ns)), STR("/"));
-    return is_own ? str_skip(service, strlen(ns) + 1) : service;
-}
-
 static void compare_service(void *user, enum model_kind kind, const char *name, const char *path)
 {
     struct service_search *s = user;
     (void)path;
     s->is_found |=
-        kind == MODEL_SERVICE && str_eq(without_namespace(s->ns, str_of(name)), s->wanted);
+        kind == MODEL_SERVICE && str_eq(backends_short_name(s->ns, str_of(name)), s->wanted);
 }
 
 static bool credential_unused(struct gap_check *c)
@@ -124,7 +117,7 @@ static bool credential_unused(struct gap_check *c)
     const struct str service = json_text_str(own(c, "upstreamModifier.options.service"));
     if (!str_starts(json_text_str(own(c, "upstreamModifier.name")), STR("dgate:")))
         return false;
-    struct service_search s = {.ns = route->ns, .wanted = without_namespace(route->ns, service)};
+    struct service_search s = {.ns = route->ns, .wanted = backends_short_name(route->ns, service)};
     backends_each_service(route, compare_service, &s);
     policies_each_reference(route->policies, compare_service, &s);
     policies_each_reference(c->scope->ns != NULL ? c->scope->ns->policies : NULL, compare_service,

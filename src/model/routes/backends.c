@@ -313,3 +313,10 @@ bool backends_check(const struct model_resource *r, const char *base,
         "needs a namespace without \"/\" in its name, because routes write NAMESPACE/NAME"};
     return check_rules(&rule, 1, base, problems);
 }
+
+struct str backends_short_name(const char *ns, struct str service)
+{
+    const bool is_own =
+        str_starts(service, str_of(ns)) && str_starts(str_skip(service, strlen(ns)), STR("/"));
+    return is_own ? str_skip(service, strlen(ns) + 1) : service;
+}

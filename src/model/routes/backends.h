@@ -36,6 +36,9 @@ typedef void (*backends_service_fn)(void *user, enum model_kind kind, const char
                                     const char *path);
 void backends_each_service(const struct model_route *route, backends_service_fn fn, void *user);
 
+/* Returns NAME for NAMESPACE/NAME if that namespace is ns, and otherwise service. */
+struct str backends_short_name(const char *ns, struct str service);
+
 /* Returns a new copy of the route's list without policies, or NULL if it has none. */
 json_t *backends_without_policies(const struct model_route *route)
     __attribute__((warn_unused_result));

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/container.h"
-#include "catalog/catalog_identity.h"
 #include "catalog/catalog_route.h"
 #include "codec/content_coding.h"
 #include "codec/http/forwarded.h"
@@ -11,7 +10,9 @@
 #include "policy/header_names.h"
 #include "proxy/client_ip.h"
 #include "proxy/forward/proxy_alt_svc.h"
+#include "proxy/forward/proxy_identity.h"
 #include "proxy/forward/proxy_mtls.h"
+#include "proxy/modules/module_continuation.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_listener.h"
 #include "proxy/proxy_policy.h"
@@ -164,15 +165,6 @@ static struct http_header request_id(const struct proxy_request *r)
     return (struct http_header){STR("X-Request-Id"), r->id, HTTP_HEADER_X_REQUEST_ID};
 }
 
-static void drop_tagged(const struct proxy_request *r, struct http_headers *list)
-{
-    json_t *names = catalog_identity_dropped(r->route);
-    if (names == NULL)
-        return;
-    for (void *it = json_object_iter(names); it != NULL; it = json_object_iter_next(names, it))
-        header_names_remove(list, str_of(json_object_iter_key(it)));
-}
-
 enum proxy_action proxy_headers_prepare(struct proxy_request *r)
 {
     const struct http_headers *received = &r->down->request->headers;
@@ -187,7 +179,7 @@ enum proxy_action proxy_headers_prepare(struct proxy_request *r)
         if (is_forwarded(f, behind_proxies))
             list->v[list->n++] = *f;
     }
-    drop_tagged(r, list);
+    proxy_identity_drop(r, list);
     if ((r->has_vendor_header && !put_vendor_header(r, list, behind_proxies)) ||
         (sends_forwarded && !put_forwarded(r, list)) || !proxy_mtls_add_headers(r, list) ||
         (r->namespace_policies != 0 && !proxy_policy_strip_headers(r, list)))
@@ -215,7 +207,9 @@ const struct http_headers *proxy_headers_trailers(struct proxy_request *r,
     for (uint32_t i = 0; r->attempt.claimed != NULL && i < r->attempt.claimed->n; i++)
         header_names_remove(kept, r->attempt.claimed->v[i].name);
     if (r->route != NULL)
-        drop_tagged(r, kept);
+        proxy_identity_drop(r, kept);
+    if (r->script != NULL && r->headers_complete)
+        proxy_identity_drop_for_upstream(r, received, kept);
     return kept->n > 0 ? kept : NULL;
 }
 
@@ -311,6 +305,15 @@ static struct str service_name(const struct proxy_request *r)
     return http_head_is_value(name) ? name : STR("");
 }
 
+static void clean_after_modules(struct proxy_request *r)
+{
+    if (r->script->headers_written)
+        remove_dgate(&r->headers);
+    proxy_identity_drop_for_upstream(r, module_continuation_client_headers(r), &r->headers);
+    if (r->upload.trailers != NULL)
+        r->upload.trailers = proxy_headers_trailers(r, r->upload.trailers);
+}
+
 bool proxy_headers_complete(struct proxy_request *r)
 {
     struct http_headers *list = &r->headers;
@@ -318,8 +321,8 @@ bool proxy_headers_complete(struct proxy_request *r)
     if (r->headers_complete)
         return true;
     r->headers_complete = true;
-    if (r->script != NULL && r->script->headers_written)
-        remove_dgate(list);
+    if (r->script != NULL)
+        clean_after_modules(r);
     if (!adapt_for_modules(r))
         return false;
     if (r->service_model->hide_via)

@@ -1,5 +1,6 @@
 #include "proxy/modules/module_continuation.h"
 
+#include "catalog/catalog_identity.h"
 #include "catalog/catalog_route.h"
 #include "policy/policy_caller.h"
 #include "proxy/forward/proxy_headers.h"
@@ -29,6 +30,7 @@ struct module_continuation {
     uint32_t default_timeout_ms;
     struct http_headers gateway_headers;
     struct http_headers private_headers;
+    struct http_headers client_headers;
     struct proxy_held held; /* status 0: none */
     uint8_t backend;
     bool client_cert_verified;
@@ -91,6 +93,9 @@ struct module_continuation *module_continuation_save(const struct proxy_request 
         !copy_params(a, r, c) ||
         !copy_gateway_headers(a, &x->request_headers, &c->gateway_headers) ||
         !copy_headers(a, &x->private_headers, &c->private_headers))
+        return NULL;
+    if (catalog_identity_names(r->route) != NULL &&
+        !copy_headers(a, module_continuation_client_headers(r), &c->client_headers))
         return NULL;
     if (r->held != NULL ? !copy_held(a, r->held, &c->held)
                         : !arena_copy(a, proxy_backend_name(r), &c->service))
@@ -228,6 +233,13 @@ struct str module_continuation_path(const struct proxy_request *r)
 {
     return r->modules != NULL && r->modules->continuation != NULL ? r->modules->fetched_path
                                                                   : r->path;
+}
+
+const struct http_headers *module_continuation_client_headers(const struct proxy_request *r)
+{
+    return r->modules != NULL && r->modules->continuation != NULL
+               ? &r->modules->continuation->client_headers
+               : &r->down->request->headers;
 }
 
 bool module_continuation_rejects(const struct proxy_request *r)

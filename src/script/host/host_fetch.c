@@ -422,6 +422,9 @@ static enum err_code begin(struct host_fetch *h, JSContextRef ctx, const JSValue
                        HEADER_COUNT_MAX, REQUEST_BYTES_MAX);
     }
     const struct script_exchange *x = h->run->x;
+    if (client == NULL && x != NULL && x->stream_ops != NULL &&
+        x->stream_ops->drop_identity != NULL)
+        x->stream_ops->drop_identity(x->stream_user, q.url, &q.fields);
     if (x != NULL && x->fetch_observer != NULL)
         h->traced = x->fetch_observer->begin(x->stream_user, q.method, q.url);
     JSValueRef conversion_error = NULL;

@@ -1,0 +1,20 @@
+/* Identity headers of a request: keeps the client's from the upstreams that trust them. See
+ * catalog/catalog_identity.h. */
+#ifndef PROXY_FORWARD_PROXY_IDENTITY_H
+#define PROXY_FORWARD_PROXY_IDENTITY_H
+
+#include "proxy/proxy_request.h"
+
+/* Removes those that the route's own upstreams trust. */
+void proxy_identity_drop(const struct proxy_request *r, struct http_headers *list);
+
+/* Removes those that the current upstream trusts, which a module may have chosen. Only a value that
+ * is in received is the client's. */
+void proxy_identity_drop_for_upstream(const struct proxy_request *r,
+                                      const struct http_headers *received,
+                                      struct http_headers *list);
+
+/* The same for a fetch() of url: script_stream_ops.drop_identity. */
+void proxy_identity_drop_for_fetch(void *request, struct str url, struct http_headers *list);
+
+#endif

@@ -1,0 +1,46 @@
+// Identity headers on the way to an upstream that a module chooses.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import http from 'node:http';
+import test from 'node:test';
+import { withGateway, withUpstream } from '../lib/gateway.mjs';
+
+const echo = (request, response) => request.resume().on('end', () => response.end(JSON.stringify({ ...request.headers, trailers: request.trailers })));
+
+const sources = (app) => ({
+    service: 'export function requestModifier(ctx) { ctx.request().service = "app"; }',
+    retry: `export function requestModifier(ctx) { if (ctx.get("again")) ctx.request().service = "app"; }
+        export function responseModifier(ctx) { if (!ctx.get("again")) { ctx.set("again", true); ctx.retry(); } }`,
+    url: `export const fetchUpstream = () => "${app}/base";`,
+    fetch: `export default { fetch: (request) => fetch("${app}/a|b?c#d", { headers: [...request.headers] }) };`,
+    wrap: 'export default { async fetch(request) { const r = await fetch(request); return new Response(await r.text()); } };',
+    own: 'export function requestModifier(ctx) { ctx.request().headers.set("Remote-User", "guest"); }',
+});
+const CHAINS = ['service', 'retry', 'url', 'fetch', 'wrap-service', 'service-wrap', 'wrap-url', 'wrap-fetch'];
+
+async function post(gateway, path) {
+    const request = http.request(gateway.proxyUrl + path, { method: 'POST', agent: false, headers: { 'Remote-User': ['root', 'root2'], Remote_User: 'root' } });
+    request.write('body');
+    request.addTrailers({ 'Remote-User': 'root' });
+    const [response] = await once(request.end(), 'response');
+    const text = (await response.toArray()).join('');
+    assert.equal(response.statusCode, 200, `${path}: ${text}`);
+    return text;
+}
+
+test("the upstream gets a module's identity header, but not the client's", () => withUpstream(echo, (app) => withUpstream(echo, (other) => withGateway({
+    services: [{ name: 'app', urls: [app] }, { name: 'other', urls: [other] }],
+    modules: Object.entries(sources(app)).map(([name, payloadRaw]) => ({ name, payloadRaw })),
+    sites: { 'http://127.0.0.1': { '/admin/**': { upstream: app, auth: { forward: { url: other, responseHeaders: ['Remote-User'] } } } } },
+}, async (gateway) => {
+    const through = async (name, tags = []) => {
+        await gateway.put('route', { name, paths: [`/${name}`], service: 'other', modules: name.split('-'), tags });
+        return post(gateway, `/${name}`);
+    };
+    for (const chain of CHAINS) {
+        assert.doesNotMatch(await through(chain), /root/, chain);
+        assert.match(await through(chain, ['accept:identity_header_passed']), /root/, chain);
+        assert.equal(JSON.parse(await through(`own-${chain}`))['remote-user'], 'guest', chain);
+    }
+    assert.match(await through('wrap'), /root/, 'another upstream gets it');
+}))));
