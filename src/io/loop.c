@@ -298,6 +298,11 @@ void loop_watch_change(struct loop *l, struct loop_watch *w, int fd, uint32_t ev
     (void)rc;
 }
 
+void loop_watch_keep_loop(struct loop *l, bool keep)
+{
+    l->watch_count = keep ? l->watch_count + 1 : l->watch_count - 1;
+}
+
 /* Retargets the events of this turn that await dispatch. */
 static void redirect(struct loop *l, const struct loop_watch *from, struct loop_watch *to)
 {

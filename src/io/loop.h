@@ -67,8 +67,8 @@ bool loop_enable_send_batch(struct loop *l);
 struct send_batch *loop_send_batch(const struct loop *l);
 
 /* An edge-triggered socket watch, embedded in its owner. It is registered once, so a change of
- * interest needs no system call. For sock.c and listener.c; other code uses poller.h. events is a
- * mask of EPOLL* flags. */
+ * interest needs no system call. For sock.c, listener.c and thread_queue.c; other code uses
+ * poller.h. events is a mask of EPOLL* flags. */
 struct loop_watch {
     void (*fire)(struct loop_watch *w, uint32_t events);
 };
@@ -88,6 +88,9 @@ void loop_watch_move(struct loop *l, struct loop_watch *to, struct loop_watch *f
  * immediately, which removes it from epoll. No other process may hold the descriptor in that
  * case. */
 void loop_watch_remove(struct loop *l, struct loop_watch *w, int fd, bool keep_fd);
+
+/* With false, one watch no longer keeps the loop alive. Undo that before removing it. */
+void loop_watch_keep_loop(struct loop *l, bool keep);
 
 /* Calls fn just before the loop next blocks, and again when it has woken, before any other callback.
  * After that the observer is removed. fn may move a timeout that is set, and may be NULL. */

@@ -2,24 +2,27 @@
 
 #include <errno.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
 #include "base/mem.h"
-#include "io/poller.h"
+#include "io/loop.h"
 
 enum { STACK_SIZE = 256 * 1024 };
 
 struct thread_queue {
-    int event_fd; /* signaled when finished gets its first job */
-    struct poller *poller;
+    int event_fd; /* signaled when finished gets its first job; edge-triggered, so never read */
+    struct loop *loop;
+    struct loop_watch watch;
+    sem_t wake; /* a condition variable takes one more system call per job */
     pthread_t threads[THREAD_QUEUE_THREADS_MAX];
     size_t thread_count;
     size_t unfinished;    /* jobs whose done function has not run; they keep the loop alive */
     pthread_mutex_t lock; /* guards the rest, and the jobs' node and is_waiting */
-    pthread_cond_t wake;
     struct ilist waiting;
     struct ilist finished;
     size_t pending; /* jobs that wait or run */
@@ -34,16 +37,20 @@ static struct thread_queue_job *pop(struct ilist *list)
 
 static void set_unfinished(struct thread_queue *q, size_t n)
 {
+    if ((n > 0) != (q->unfinished > 0))
+        loop_watch_keep_loop(q->loop, n > 0);
     q->unfinished = n;
-    poller_keep_loop(q->poller, n > 0);
 }
 
 /* Returns NULL when the thread must end. */
 static struct thread_queue_job *await_job(struct thread_queue *q)
 {
     (void)pthread_mutex_lock(&q->lock);
-    while (ilist_empty(&q->waiting) && !q->is_stopping)
-        (void)pthread_cond_wait(&q->wake, &q->lock);
+    while (ilist_empty(&q->waiting) && !q->is_stopping) {
+        (void)pthread_mutex_unlock(&q->lock);
+        (void)sem_wait(&q->wake);
+        (void)pthread_mutex_lock(&q->lock);
+    }
     struct thread_queue_job *job = pop(&q->waiting);
     if (job != NULL)
         job->is_waiting = false;
@@ -103,13 +110,10 @@ static void complete_finished(struct thread_queue *q)
     }
 }
 
-static void on_readable(void *user, int events)
+static void on_signaled(struct loop_watch *w, uint32_t events)
 {
-    struct thread_queue *q = user;
-    eventfd_t count = 0;
     (void)events;
-    (void)eventfd_read(q->event_fd, &count);
-    complete_finished(q);
+    complete_finished(container_of(w, struct thread_queue, watch));
 }
 
 struct thread_queue *thread_queue_create(struct loop *l)
@@ -119,13 +123,18 @@ struct thread_queue *thread_queue_create(struct loop *l)
         return NULL;
     struct thread_queue *q = mem_alloc(sizeof(*q));
     q->event_fd = fd;
+    q->loop = l;
+    q->watch.fire = on_signaled;
+    if (!loop_watch_add(l, &q->watch, fd, EPOLLIN)) {
+        (void)close(fd);
+        free(q);
+        return NULL;
+    }
+    loop_watch_keep_loop(l, false);
     (void)pthread_mutex_init(&q->lock, NULL);
-    (void)pthread_cond_init(&q->wake, NULL);
+    (void)sem_init(&q->wake, 0, 0);
     ilist_init(&q->waiting);
     ilist_init(&q->finished);
-    q->poller = poller_create(l, fd, on_readable, q);
-    set_unfinished(q, 0);
-    poller_watch(q->poller, POLLER_READ);
     const int error = add_thread(q);
     if (error == 0)
         return q;
@@ -140,7 +149,8 @@ void thread_queue_destroy(struct thread_queue *q)
         return;
     (void)pthread_mutex_lock(&q->lock);
     q->is_stopping = true;
-    (void)pthread_cond_broadcast(&q->wake);
+    for (size_t i = 0; i < q->thread_count; i++)
+        (void)sem_post(&q->wake);
     (void)pthread_mutex_unlock(&q->lock);
     for (size_t i = 0; i < q->thread_count; i++)
         (void)pthread_join(q->threads[i], NULL);
@@ -148,9 +158,10 @@ void thread_queue_destroy(struct thread_queue *q)
         complete_finished(q);
         (void)run(q); /* the jobs that those have submitted */
     }
-    poller_destroy(q->poller);
+    loop_watch_keep_loop(q->loop, true);
+    loop_watch_remove(q->loop, &q->watch, q->event_fd, true);
     (void)close(q->event_fd);
-    (void)pthread_cond_destroy(&q->wake);
+    (void)sem_destroy(&q->wake);
     (void)pthread_mutex_destroy(&q->lock);
     free(q);
 }
@@ -166,7 +177,7 @@ void thread_queue_submit(struct thread_queue *q, struct thread_queue_job *job)
     (void)pthread_mutex_unlock(&q->lock);
     if (needs_thread && q->thread_count < THREAD_QUEUE_THREADS_MAX)
         (void)add_thread(q); /* after a failure, the existing threads run the job */
-    (void)pthread_cond_signal(&q->wake);
+    (void)sem_post(&q->wake);
 }
 
 bool thread_queue_cancel(struct thread_queue *q, struct thread_queue_job *job)
