@@ -69,8 +69,9 @@ export function prepareRequest(request: Request): void {
         dropHeader(headers, name);
         if (value !== null) headers.append(name, value); // now listed
     }
-    if (method === "GET" || method === "HEAD") dropHeader(headers, "content-length"); // they have no body
-    else if (!hasBody(request) && headers.has("content-length")) setEmptyBody(request);
+    // The host does not tell "Content-Length: 0" from none. Clients send it with these methods (RFC 9110 section 8.6).
+    if (!hasBody(request) && /^(POST|PUT|PATCH)$/.test(method)) setEmptyBody(request);
+    if (!hasBody(request) || method === "GET" || method === "HEAD") dropHeader(headers, "content-length");
     convertValues(headers, fromUtf8);
     headers.set("cf-connecting-ip", host.text(handle, Text.RemoteAddress));
     headers.set("cf-ipcountry", host.text(handle, Text.Country) || "XX");

@@ -105,7 +105,7 @@ test('variables, bundling, KV, service bindings and the Fetch API', (t) => withU
     assert.match(dev.output, /yaml: live/);
     const headers = { 'accept-encoding': 'gzip', 'x-note': Buffer.from('é').toString('latin1') };
     const post = { method: 'POST', body: 'body' };
-    const requests = [...Object.keys(CASES).map((name) => [`/${name}`, { headers }]), '/gzip', '/shared', ...['/upload', '/proxy', '/forward'].map((path) => [path, { method: 'PUT', body: '' }]),
+    const requests = [...Object.keys(CASES).map((name) => [`/${name}`, { headers }]), '/gzip', '/shared', ...['/upload', '/proxy', '/forward'].map((path) => [path, { method: 'PUT', body: '' }]), ['/upload', { method: 'DELETE' }],
         ['/length', post], ['/proxy', post], ['/forward', post], '/url/https://a.example/@b%2Fc?d=%20'];
     assert.equal((await differences(dev, miniflare, requests)).join('\n'), '');
 }));
