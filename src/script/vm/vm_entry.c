@@ -160,8 +160,11 @@ static void check_matches(struct vm_entry *e)
     const struct script_vm *vm = e->vm;
     const struct script_line line = {
         .level = LOG_WARN,
-        .text = STR("a regular expression took 200 ms or 64 MiB, and may have been cut off: avoid "
-                    "nested quantifiers such as (a+)+, or limit the input's length"),
+        .text = is_cut_off
+                    ? STR("a regular expression took 75 million steps or 64 MiB, near the engine's "
+                          "limit: "
+                          "avoid nested quantifiers such as (a+)+, or limit the input's length")
+                    : STR("a regular expression took 200 ms: limit the input's length"),
     };
     if (vm->host.log != NULL)
         vm->host.log(vm->host.user, &e->site, &line);

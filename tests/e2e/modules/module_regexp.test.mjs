@@ -21,7 +21,7 @@ test('a match that the engine cuts off fails its request, within any CPU limit, 
         const [{ pid }] = gateway.children('worker');
         assert.equal((await ask('aa-forbidden', '192.0.2.1')).text, 'denied');
         assert.match((await ask(`${'a'.repeat(40)}-forbidden`, '192.0.2.1')).text, /module_cpu_limit/);
-        await gateway.logged(/a regular expression took 200 ms/);
+        await gateway.logged(/a regular expression took 75 million steps/);
         assert.equal((await ask('b', '192.0.2.2')).text, 'admitted');
         assert.equal(gateway.children('worker')[0].pid, pid);
     }));
@@ -35,7 +35,7 @@ test('a raised limit allows a long match in an application, but not in the same 
         const ask = async (path, length) => (await gateway.proxy(path, { headers: { length }, timeout: 120000 })).text;
         // The search is quadratic. The text grows until it is slow on this machine.
         let length = 2000;
-        for (; !gateway.log.includes('may have been cut off'); length = Math.round(length * 1.5)) assert.equal(await ask('/app', length), 'ab');
+        for (; !gateway.log.includes('took 200 ms'); length = Math.round(length * 1.5)) assert.equal(await ask('/app', length), 'ab');
         assert.match(await ask('/guard', length), /module_cpu_limit/);
         await gateway.logged(/m: a regular expression in \w+ took too long/);
     }));
