@@ -167,6 +167,7 @@ static json_t *trusted_by_upstreams(const struct catalog_identity *x, struct gua
         add_trusted(x, name, names);
     }
     json_decref(services);
+    add_tagged(&names, s.route, IDENTITY_HEADERS_CLAIM);
     json_object_foreach_safe(names, next, name, value)
     {
         if (identity_headers_is_dropped(s, str_of(name)))

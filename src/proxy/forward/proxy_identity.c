@@ -1,5 +1,6 @@
 #include "proxy/forward/proxy_identity.h"
 
+#include "base/utf8.h"
 #include "catalog/catalog_identity.h"
 #include "policy/header_names.h"
 #include "proxy/modules/module_continuation.h"
@@ -23,14 +24,18 @@ static bool has_name(const struct http_headers *list, struct str name)
     return false;
 }
 
-/* A module's copy of the headers joins the values of one name with commas. */
+/* A module's copy joins the values of one name with commas, and may re-encode what is not ASCII. */
+static bool may_be_copy(struct str copy, struct str value)
+{
+    return !utf8_is_ascii(value) ||
+           (str_starts(copy, value) && (copy.len == value.len || copy.p[value.len] == ','));
+}
+
 static bool is_copy(const struct http_header *f, const struct http_headers *received)
 {
     for (uint32_t i = 0; i < received->n; i++) {
-        const struct str value = str_trim(received->v[i].value);
-        const struct str copy = str_trim(f->value);
-        if (header_names_equivalent(received->v[i].name, f->name) && str_starts(copy, value) &&
-            (copy.len == value.len || copy.p[value.len] == ','))
+        if (header_names_equivalent(received->v[i].name, f->name) &&
+            may_be_copy(str_trim(f->value), str_trim(received->v[i].value)))
             return true;
     }
     return false;

@@ -43,4 +43,11 @@ test("the upstream gets a module's identity header, but not the client's", () =>
         assert.equal(JSON.parse(await through(`own-${chain}`))['remote-user'], 'guest', chain);
     }
     assert.match(await through('wrap'), /root/, 'another upstream gets it');
+
+    const send = async (path, value) => (await gateway.proxy(path, { headers: { 'Remote-User': value } })).json['remote-user'];
+    await through('own-fetch', ['identity-header:Remote-User']);
+    assert.equal(await send('/own-fetch', 'guest'), 'guest');
+    await gateway.module('worker', sources(app).fetch, { workersMode: true });
+    assert.doesNotMatch(await through('worker'), /root/);
+    assert.equal(await send('/worker', 'root,\xff'), undefined);
 }))));
