@@ -431,6 +431,9 @@ struct script_exchange {
     struct http_headers private_headers;       /* of setPrivateHeader() */
     bool removes_trailers;                     /* a module has called removeTrailers() */
     bool headers_written; /* a module set or added a forwarded header, in either direction */
+    /* Like client_headers, but a continuation has those of the request that it continues. They are
+     * empty there unless the namespace has identity headers. */
+    const struct http_headers *first_headers;
     struct script_body request_body;
     const struct script_param *params;
     size_t param_count;

@@ -12,7 +12,6 @@
 #include "proxy/forward/proxy_alt_svc.h"
 #include "proxy/forward/proxy_identity.h"
 #include "proxy/forward/proxy_mtls.h"
-#include "proxy/modules/module_continuation.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_listener.h"
 #include "proxy/proxy_policy.h"
@@ -309,7 +308,7 @@ static void clean_after_modules(struct proxy_request *r)
 {
     if (r->script->headers_written)
         remove_dgate(&r->headers);
-    proxy_identity_drop_for_upstream(r, module_continuation_client_headers(r), &r->headers);
+    proxy_identity_drop_for_upstream(r, r->script->first_headers, &r->headers);
     if (r->upload.trailers != NULL)
         r->upload.trailers = proxy_headers_trailers(r, r->upload.trailers);
 }

@@ -3,7 +3,6 @@
 #include "base/utf8.h"
 #include "catalog/catalog_identity.h"
 #include "policy/header_names.h"
-#include "proxy/modules/module_continuation.h"
 #include "proxy/proxy_backend.h"
 
 void proxy_identity_drop(const struct proxy_request *r, struct http_headers *list)
@@ -75,6 +74,8 @@ void proxy_identity_drop_for_upstream(const struct proxy_request *r,
 void proxy_identity_drop_for_fetch(void *request, struct str url, struct http_headers *list)
 {
     const struct proxy_request *r = request;
+    if (r->script == NULL)
+        return;
     drop_copies(r->route, &(struct catalog_identity_target){.url = url, .is_fetch = true},
-                module_continuation_client_headers(r), list);
+                r->script->first_headers, list);
 }

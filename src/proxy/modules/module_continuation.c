@@ -30,7 +30,7 @@ struct module_continuation {
     uint32_t default_timeout_ms;
     struct http_headers gateway_headers;
     struct http_headers private_headers;
-    struct http_headers client_headers;
+    struct http_headers first_headers;
     struct proxy_held held; /* status 0: none */
     uint8_t backend;
     bool client_cert_verified;
@@ -95,7 +95,7 @@ struct module_continuation *module_continuation_save(const struct proxy_request 
         !copy_headers(a, &x->private_headers, &c->private_headers))
         return NULL;
     if (catalog_identity_names(r->route) != NULL &&
-        !copy_headers(a, module_continuation_client_headers(r), &c->client_headers))
+        !copy_headers(a, x->first_headers, &c->first_headers))
         return NULL;
     if (r->held != NULL ? !copy_held(a, r->held, &c->held)
                         : !arena_copy(a, proxy_backend_name(r), &c->service))
@@ -224,6 +224,7 @@ bool module_continuation_show(struct proxy_request *r)
     x->path_written = !str_eq(x->path, c->path);
     x->stripped = stripped_length(c, x->path);
     x->raw_path = c->raw_path;
+    x->first_headers = &c->first_headers;
     x->quotas = c->quotas;
     x->default_timeout_ms = c->default_timeout_ms;
     return copy_headers(x->arena, &c->private_headers, &x->private_headers);
@@ -233,13 +234,6 @@ struct str module_continuation_path(const struct proxy_request *r)
 {
     return r->modules != NULL && r->modules->continuation != NULL ? r->modules->fetched_path
                                                                   : r->path;
-}
-
-const struct http_headers *module_continuation_client_headers(const struct proxy_request *r)
-{
-    return r->modules != NULL && r->modules->continuation != NULL
-               ? &r->modules->continuation->client_headers
-               : &r->down->request->headers;
 }
 
 bool module_continuation_rejects(const struct proxy_request *r)

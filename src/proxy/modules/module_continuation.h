@@ -32,8 +32,4 @@ struct str module_continuation_path(const struct proxy_request *r);
  * does. Otherwise the program gets the error response. */
 bool module_continuation_rejects(const struct proxy_request *r);
 
-/* Returns the headers that the client sent. A continuation has them only if its namespace has
- * identity headers. */
-const struct http_headers *module_continuation_client_headers(const struct proxy_request *r);
-
 #endif

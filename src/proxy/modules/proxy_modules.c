@@ -148,6 +148,7 @@ static bool fill_exchange(struct proxy_request *r)
     x->content_length = head->content_length;
     x->request_headers = r->headers;
     x->client_headers = &head->headers;
+    x->first_headers = &head->headers;
     x->route = r->route->model;
     proxy_modules_show_service(r);
     x->stream_ops = r->proxy->flow;

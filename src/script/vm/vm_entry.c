@@ -161,8 +161,7 @@ static void check_matches(struct vm_entry *e)
     const struct script_line line = {
         .level = LOG_WARN,
         .text = is_cut_off
-                    ? STR("a regular expression took 75 million steps or 64 MiB, near the engine's "
-                          "limit: "
+                    ? STR("a regular expression took 75 million steps or 64 MiB: "
                           "avoid nested quantifiers such as (a+)+, or limit the input's length")
                     : STR("a regular expression took 200 ms: limit the input's length"),
     };
