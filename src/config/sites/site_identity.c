@@ -10,7 +10,7 @@
 
 struct job {
     json_t *urls;    /* of the file's services, by "NAMESPACE/NAME" */
-    json_t *headers; /* sets of names, by endpoint */
+    json_t *headers; /* sets of names, by endpoint and by site */
 };
 
 /* Returns "NAMESPACE/NAME" for a service that the resource names, as a new string. */
@@ -48,6 +48,17 @@ static void add_endpoints(const struct job *j, json_t *route, json_t *owner, jso
     json_decref(name);
 }
 
+/* Returns the set under key, with names (may be NULL) added. */
+static json_t *add_to_set(const struct job *j, const char *key, const json_t *names)
+{
+    if (json_object_get(j->headers, key) == NULL)
+        (void)json_object_set_new_nocheck(j->headers, key, json_object());
+    json_t *set = json_object_get(j->headers, key);
+    for (size_t i = 0; i < json_array_size(names); i++)
+        (void)json_object_set_new(set, json_string_value(json_array_get(names, i)), json_true());
+    return set;
+}
+
 /* Adds names (may be NULL) to each endpoint of the route. Returns a new set of all that those have. */
 static json_t *exchange(const struct job *j, json_t *route, const json_t *names)
 {
@@ -61,15 +72,18 @@ static json_t *exchange(const struct job *j, json_t *route, const json_t *names)
         add_endpoints(j, route, json_array_get(backends, i), endpoints);
     for (void *it = json_object_iter(endpoints); it != NULL;
          it = json_object_iter_next(endpoints, it)) {
-        const char *key = json_object_iter_key(it);
-        if (json_object_get(j->headers, key) == NULL)
-            (void)json_object_set_new_nocheck(j->headers, key, json_object());
-        json_t *set = json_object_get(j->headers, key);
-        for (size_t i = 0; i < json_array_size(names); i++)
-            (void)json_object_set_new(set, json_string_value(json_array_get(names, i)),
-                                      json_true());
-        (void)json_object_update(all, set);
+        (void)json_object_update(all, add_to_set(j, json_object_iter_key(it), names));
     }
+    /* An application may trust the headers itself, or pass them to any upstream at any time. */
+    json_t *site =
+        full_name(route, json_text_str(json_array_get(json_object_get(route, "hosts"), 0)));
+    json_t *key = json_sprintf("site %s", json_string_value(site));
+    json_t *of_site = add_to_set(j, json_string_value(key), names);
+    if (json_object_size(endpoints) == 0 &&
+        json_array_size(site_output_member(route, "modules", NULL)) > 0)
+        (void)json_object_update(all, of_site);
+    json_decref(key);
+    json_decref(site);
     json_decref(endpoints);
     return all;
 }

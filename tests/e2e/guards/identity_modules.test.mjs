@@ -51,3 +51,19 @@ test("the upstream gets a module's identity header, but not the client's", () =>
     assert.doesNotMatch(await through('worker'), /root/);
     assert.equal(await send('/worker', 'root,\xff'), undefined);
 }))));
+
+test("a site's application sees only the identity that the site has checked", () => withUpstream((_, response) => response.setHeader('Remote-User', 'ada').end(), (url) => withGateway({
+    modules: [{ name: 'app', payloadRaw: 'export default { fetch: (request) => Response.json(request.headers.get("Remote-User")) };' }],
+    sites: {
+        'http://app.test': {
+            modules: ['app'],
+            '/admin/**': { auth: { forward: { url, responseHeaders: ['Remote-User'] } } },
+            '/accepted': { tags: ['accept:identity_header_passed'] },
+        },
+        'http://other.test': { modules: ['app'] },
+    },
+}, async (gateway) => {
+    const seen = async (Host, path) => (await gateway.proxy(path, { headers: { Host, 'Remote-User': 'root' } })).json;
+    assert.deepEqual(await Promise.all(['/', '/admin/x', '/accepted'].map((path) => seen('app.test', path))), [null, 'ada', 'root']);
+    assert.equal(await seen('other.test', '/'), 'root');
+})));
