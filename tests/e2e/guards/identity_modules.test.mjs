@@ -19,9 +19,9 @@ const sources = (app) => ({
 const CHAINS = ['service', 'retry', 'url', 'fetch', 'wrap-service', 'service-wrap', 'wrap-url', 'wrap-fetch'];
 
 async function post(gateway, path) {
-    const request = http.request(gateway.proxyUrl + path, { method: 'POST', agent: false, headers: { 'Remote-User': ['root', 'root2'], Remote_User: 'root' } });
+    const request = http.request(gateway.proxyUrl + path, { method: 'POST', agent: false, headers: { 'Remote-User': ['forged', 'forged2'], Remote_User: 'forged' } });
     request.write('body');
-    request.addTrailers({ 'Remote-User': 'root' });
+    request.addTrailers({ 'Remote-User': 'forged' });
     const [response] = await once(request.end(), 'response');
     const text = (await response.toArray()).join('');
     assert.equal(response.statusCode, 200, `${path}: ${text}`);
@@ -38,18 +38,18 @@ test("the upstream gets a module's identity header, but not the client's", () =>
         return post(gateway, `/${name}`);
     };
     for (const chain of CHAINS) {
-        assert.doesNotMatch(await through(chain), /root/, chain);
-        assert.match(await through(chain, ['accept:identity_header_passed']), /root/, chain);
+        assert.doesNotMatch(await through(chain), /forged/, chain);
+        assert.match(await through(chain, ['accept:identity_header_passed']), /forged/, chain);
         assert.equal(JSON.parse(await through(`own-${chain}`))['remote-user'], 'guest', chain);
     }
-    assert.match(await through('wrap'), /root/, 'another upstream gets it');
+    assert.match(await through('wrap'), /forged/, 'another upstream gets it');
 
     const send = async (path, value) => (await gateway.proxy(path, { headers: { 'Remote-User': value } })).json['remote-user'];
     await through('own-fetch', ['identity-header:Remote-User']);
     assert.equal(await send('/own-fetch', 'guest'), 'guest');
     await gateway.module('worker', sources(app).fetch, { workersMode: true });
-    assert.doesNotMatch(await through('worker'), /root/);
-    assert.equal(await send('/worker', 'root,\xff'), undefined);
+    assert.doesNotMatch(await through('worker'), /forged/);
+    assert.equal(await send('/worker', 'forged,\xff'), undefined);
 }))));
 
 test("a site's application sees only the identity that the site has checked", () => withUpstream((_, response) => response.setHeader('Remote-User', 'ada').end(), (url) => withGateway({
@@ -63,7 +63,7 @@ test("a site's application sees only the identity that the site has checked", ()
         'http://other.test': { modules: ['app'] },
     },
 }, async (gateway) => {
-    const seen = async (Host, path) => (await gateway.proxy(path, { headers: { Host, 'Remote-User': 'root' } })).json;
-    assert.deepEqual(await Promise.all(['/', '/admin/x', '/accepted'].map((path) => seen('app.test', path))), [null, 'ada', 'root']);
-    assert.equal(await seen('other.test', '/'), 'root');
+    const seen = async (Host, path) => (await gateway.proxy(path, { headers: { Host, 'Remote-User': 'forged' } })).json;
+    assert.deepEqual(await Promise.all(['/', '/admin/x', '/accepted'].map((path) => seen('app.test', path))), [null, 'ada', 'forged']);
+    assert.equal(await seen('other.test', '/'), 'forged');
 })));
