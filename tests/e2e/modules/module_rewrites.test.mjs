@@ -45,13 +45,14 @@ async function check(sources, body, wanted) {
     assert.ok(got.body.equals(wanted));
 }
 
+// The loops write 10 MB in all, which exceeds the body limit. More would use up the CPU burst allowance that these tests share.
 const ADDED = Buffer.concat([Buffer.from('start'), Buffer.alloc(100 * 1000, 'x')]);
 
 test('res.body += in a loop', () =>
-    check(['function responseModifier(ctx, res) { for (let i = 0; i < 1000; i++) res.body += "x".repeat(100); }'], 'start', ADDED));
+    check(['function responseModifier(ctx, res) { for (let i = 0; i < 200; i++) res.body += "x".repeat(500); }'], 'start', ADDED));
 
 test('ctx.request.body += in a loop', () =>
-    check(['function requestModifier(ctx) { for (let i = 0; i < 1000; i++) ctx.request.body += "x".repeat(100); }'], 'start', ADDED));
+    check(['function requestModifier(ctx) { for (let i = 0; i < 200; i++) ctx.request.body += "x".repeat(500); }'], 'start', ADDED));
 
 test('upstream().writeBody() in a loop', () =>
     check(['export function responseModifier(ctx: any) { const d = new Uint8Array(100000); for (let i = 0; i < 1000; i++) ctx.upstream().writeBody(d.fill(i)); }'],
