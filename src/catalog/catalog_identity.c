@@ -186,6 +186,8 @@ static __attribute__((noinline)) void update(struct catalog_route *r)
     add_tagged(&names, r->model, IDENTITY_HEADERS_DROP);
     json_decref(r->identity.dropped);
     r->identity.dropped = json_object_size(names) > 0 ? json_incref(names) : NULL;
+    json_decref(r->identity.exposed);
+    r->identity.exposed = NULL;
     r->identity.version = x->version;
     json_decref(names);
 }
@@ -200,10 +202,40 @@ json_t *catalog_identity_dropped(struct catalog_route *r)
 
 /* --- upstreams that modules choose --- */
 
-json_t *catalog_identity_names(const struct catalog_route *r)
+/* A name is true unless the headers policy removes it, which does not apply to fetch(). The maps
+ * are shared, so they stay current. */
+static __attribute__((noinline)) json_t *find_exposed(const struct catalog_route *r)
 {
     const struct catalog_identity *x = r->identity.of_namespace;
-    return x != NULL && json_object_size(x->by_name) > 0 ? x->by_name : NULL;
+    const struct guard_settings s = {r->model, r->ns};
+    if (json_object_size(x->by_name) == 0 ||
+        model_strings_has(&r->model->tags, IDENTITY_HEADERS_ACCEPT))
+        return json_null();
+    json_t *names = json_object();
+    json_t *replaced = identity_headers_of(s, false);
+    for (void *it = json_object_iter(x->by_name); it != NULL;
+         it = json_object_iter_next(x->by_name, it)) {
+        const struct str name = str_of(json_object_iter_key(it));
+        if (!json_text_has_name(r->identity.dropped, name) && !json_text_has_name(replaced, name))
+            (void)json_object_set(names, name.p,
+                                  json_boolean(!identity_headers_is_dropped(s, name)));
+    }
+    json_decref(replaced);
+    return json_pack("{sosOsO}", "names", names, "services", x->by_service, "endpoints",
+                     x->by_endpoint);
+}
+
+json_t *catalog_identity_exposed(struct catalog_route *r)
+{
+    (void)catalog_identity_dropped(r);
+    if (r->identity.exposed == NULL && r->identity.of_namespace != NULL)
+        r->identity.exposed = find_exposed(r);
+    return json_is_object(r->identity.exposed) ? r->identity.exposed : NULL;
+}
+
+json_t *catalog_identity_names(const json_t *exposed)
+{
+    return json_object_get(exposed, "names");
 }
 
 /* The client may choose the rest of the URL, and make it unparsable. */
@@ -212,33 +244,25 @@ static struct str origin_of(struct str url)
     return str_slice(url, 0, str_index(url, '/', str_index(url, ':', 0) + strlen("://")));
 }
 
-static bool trusts(const struct catalog_identity *x, const struct catalog_identity_target *to,
-                   const char *name)
+static bool trusts(const json_t *map, const char *key, const char *name)
 {
-    char key[SERVICE_URL_ENDPOINT_SIZE];
-    if (to->service == NULL) {
-        (void)service_url_endpoint(origin_of(to->url), key);
-        return json_object_get(json_object_get(x->by_endpoint, key), name) != NULL;
-    }
-    json_t *names = json_object();
-    add_trusted(x, to->service, names);
-    const bool is_found = json_object_get(names, name) != NULL;
-    json_decref(names);
-    return is_found;
+    return json_object_get(json_object_get(map, key), name) != NULL;
 }
 
-bool catalog_identity_is_forgeable(struct catalog_route *r,
-                                   const struct catalog_identity_target *to, const char *name)
+bool catalog_identity_is_forgeable(const json_t *exposed, const struct catalog_identity_target *to,
+                                   const char *name)
 {
-    const struct guard_settings s = {r->model, r->ns};
-    if (json_object_get(catalog_identity_dropped(r), name) != NULL ||
-        model_strings_has(&r->model->tags, IDENTITY_HEADERS_ACCEPT) ||
-        !trusts(r->identity.of_namespace, to, name))
+    const json_t *endpoints = json_object_get(exposed, "endpoints");
+    char key[SERVICE_URL_ENDPOINT_SIZE];
+    if (!to->is_fetch && json_is_false(json_object_get(catalog_identity_names(exposed), name)))
         return false;
-    if (!to->is_fetch)
-        return !identity_headers_is_dropped(s, str_of(name));
-    json_t *own = identity_headers_of(s, false);
-    const bool is_replaced = json_text_has_name(own, str_of(name));
-    json_decref(own);
-    return !is_replaced;
+    if (to->service == NULL) {
+        (void)service_url_endpoint(origin_of(to->url), key);
+        return trusts(endpoints, key, name);
+    }
+    for (size_t i = 0; endpoint_at(to->service, i, key); i++) {
+        if (trusts(endpoints, key, name))
+            return true;
+    }
+    return trusts(json_object_get(exposed, "services"), to->service_name, name);
 }

@@ -7,6 +7,7 @@
 
 struct catalog;
 struct catalog_route;
+struct catalog_service;
 
 /* The owner sets catalog, ns, and a version above 0. The maps count the routes for each header. */
 struct catalog_identity {
@@ -34,18 +35,23 @@ void catalog_identity_count_service(struct catalog_identity *x, const char *name
  * the next update. */
 json_t *catalog_identity_dropped(struct catalog_route *r);
 
-/* Like catalog_identity_dropped(), for the headers that any upstream of its namespace trusts. */
-json_t *catalog_identity_names(const struct catalog_route *r);
+/* Returns an opaque value for the headers that the route's modules get from the client, although
+ * another upstream trusts them; or NULL. It is borrowed too. A reference may outlive the catalog. */
+json_t *catalog_identity_exposed(struct catalog_route *r);
+
+/* Returns those headers, as the keys of a borrowed object. */
+json_t *catalog_identity_names(const json_t *exposed);
 
 /* An upstream that a module chose. */
 struct catalog_identity_target {
-    const char *service; /* NULL: url */
+    const struct catalog_service *service; /* NULL: url */
+    const char *service_name;
     struct str url;
     bool is_fetch; /* the headers policy does not apply */
 };
 
-/* Returns true if the target trusts that header, and the route has left the client's in place. */
-bool catalog_identity_is_forgeable(struct catalog_route *r,
-                                   const struct catalog_identity_target *to, const char *name);
+/* Returns true if the target trusts that exposed header, and would get it. */
+bool catalog_identity_is_forgeable(const json_t *exposed, const struct catalog_identity_target *to,
+                                   const char *name);
 
 #endif

@@ -128,6 +128,7 @@ void catalog_route_unref(struct catalog_route *r)
     namespace_modules_destroy(r->merged);
     free(r->backends);
     json_decref(r->identity.dropped);
+    json_decref(r->identity.exposed);
     policy_unref(r->policy);
     catalog_limits_destroy(r->limits);
     model_destroy(r->resource);

@@ -71,6 +71,7 @@ struct catalog_route {
     struct {
         const struct catalog_identity *of_namespace; /* NULL after removal from the catalog */
         struct json_t *dropped;
+        struct json_t *exposed; /* NULL until it is needed */
         uint64_t version;
     } identity; /* see catalog/catalog_identity.h */
 };

@@ -337,9 +337,6 @@ struct script_stream_ops {
     /* A module sets or deletes that request header: removes the client's other spellings and
      * trailers of it. Returns false at the arena's limit. May be NULL. */
     bool (*claim_header)(void *user, struct str name);
-    /* Removes the client's identity headers from a fetch() of an upstream that trusts them. May be
-     * NULL. */
-    void (*drop_identity)(void *user, struct str url, struct http_headers *headers);
     /* Returns false if there is no memory for the exchange's bodies and extra more bytes. May be
      * NULL. */
     bool (*hold_body)(void *user, size_t extra);
@@ -648,6 +645,15 @@ typedef void (*script_done_fn)(void *user, const struct script_outcome *outcome)
 
 /* Creates a run: one request's use of a program. Takes a reference to p; borrows x. */
 struct script_run *script_run_create(struct script_program *p, struct script_exchange *x);
+
+/* Removes headers from each request of fetch(), also after a redirect. */
+struct script_fetch_filter {
+    void (*apply)(struct script_fetch_filter *f, struct str url, struct http_headers *headers);
+    void (*destroy)(struct script_fetch_filter *f);
+};
+
+/* Takes ownership of f. Call it at most once. */
+void script_run_set_fetch_filter(struct script_run *r, struct script_fetch_filter *f);
 
 /* Calls the chain's functions of kind f: requestModifiers in order until one responds, the first
  * fetchUpstream, responseModifiers in reverse order, requestHandlers in order until one responds,

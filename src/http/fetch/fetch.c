@@ -231,6 +231,8 @@ static void follow(struct fetch *f, uint16_t status, struct str location)
         return;
     }
     f->url = next;
+    if (f->request.on_request != NULL)
+        f->request.on_request(f->user, f->url.text, &f->request.fields);
     f->retries = 0;
     f->x = NULL;
     drain(x);
@@ -624,6 +626,8 @@ enum err_code fetch_start(struct fetch *f, const struct fetch_request *request, 
         rc = prepare_websocket(f, e);
     if (rc != ERR_OK)
         return rc;
+    if (f->request.on_request != NULL)
+        f->request.on_request(f->user, f->url.text, &f->request.fields);
     if (!add_default(f, STR("User-Agent"), STR("DGate-Client/1.0")) ||
         !add_default(f, STR("Accept"), STR("*/*")) ||
         (request->client == NULL &&

@@ -60,6 +60,8 @@ struct fetch_request {
     void (*on_websocket)(void *user, const struct fetch_response *r, struct exchange *x);
     /* Gets the bytes of a decoded body as they were received. Must not call the fetch. May be NULL. */
     void (*on_encoded)(void *user, struct str data);
+    /* May remove headers from the first request, and from that of each redirect. May be NULL. */
+    void (*on_request)(void *user, struct str url, struct http_headers *fields);
 };
 
 /* The final response head; valid during the event. */

@@ -1,5 +1,9 @@
 #include "proxy/forward/proxy_identity.h"
 
+#include <stdlib.h>
+
+#include "base/container.h"
+#include "base/mem.h"
 #include "base/utf8.h"
 #include "catalog/catalog_identity.h"
 #include "policy/header_names.h"
@@ -40,13 +44,13 @@ static bool is_copy(const struct http_header *f, const struct http_headers *rece
     return false;
 }
 
-static void drop_copies(struct catalog_route *route, const struct catalog_identity_target *to,
+static void drop_copies(const json_t *exposed, const struct catalog_identity_target *to,
                         const struct http_headers *received, struct http_headers *list)
 {
-    json_t *names = catalog_identity_names(route);
+    json_t *names = catalog_identity_names(exposed);
     for (void *it = json_object_iter(names); it != NULL; it = json_object_iter_next(names, it)) {
         const struct str name = str_of(json_object_iter_key(it));
-        if (!has_name(received, name) || !catalog_identity_is_forgeable(route, to, name.p))
+        if (!has_name(received, name) || !catalog_identity_is_forgeable(exposed, to, name.p))
             continue;
         uint32_t kept = 0;
         for (uint32_t i = 0; i < list->n; i++) {
@@ -61,21 +65,61 @@ void proxy_identity_drop_for_upstream(const struct proxy_request *r,
                                       const struct http_headers *received,
                                       struct http_headers *list)
 {
-    struct catalog_identity_target to = {0};
-    if (catalog_identity_names(r->route) == NULL || r->service == NULL)
+    const json_t *exposed = catalog_identity_exposed(r->route);
+    if (exposed == NULL || r->service == NULL)
         return;
+    struct catalog_identity_target to = {.service = r->service,
+                                         .service_name = proxy_backend_name(r).p};
     if (r->attempt.url == &r->attempt.module_url)
-        to.url = r->attempt.url->text;
-    else
-        to.service = proxy_backend_name(r).p;
-    drop_copies(r->route, &to, received, list);
+        to = (struct catalog_identity_target){.url = r->attempt.url->text};
+    drop_copies(exposed, &to, received, list);
 }
 
-void proxy_identity_drop_for_fetch(void *request, struct str url, struct http_headers *list)
+/* --- fetch() --- */
+
+/* It has its own copies, since a run may outlive its request. */
+struct filter {
+    struct script_fetch_filter base;
+    json_t *exposed;
+    struct arena arena;
+    struct http_head received;
+};
+
+static void filter_apply(struct script_fetch_filter *base, struct str url,
+                         struct http_headers *list)
 {
-    const struct proxy_request *r = request;
-    if (r->script == NULL)
-        return;
-    drop_copies(r->route, &(struct catalog_identity_target){.url = url, .is_fetch = true},
-                r->script->first_headers, list);
+    const struct filter *f = container_of(base, struct filter, base);
+    drop_copies(f->exposed, &(struct catalog_identity_target){.url = url, .is_fetch = true},
+                &f->received.headers, list);
+}
+
+static void filter_destroy(struct script_fetch_filter *base)
+{
+    struct filter *f = container_of(base, struct filter, base);
+    json_decref(f->exposed);
+    arena_finish(&f->arena);
+    free(f);
+}
+
+static bool has_any(const struct http_headers *list, json_t *names)
+{
+    for (void *it = json_object_iter(names); it != NULL; it = json_object_iter_next(names, it)) {
+        if (has_name(list, str_of(json_object_iter_key(it))))
+            return true;
+    }
+    return false;
+}
+
+bool proxy_identity_filter_fetches(const struct proxy_request *r,
+                                   const struct http_headers *received, struct script_run *run)
+{
+    json_t *exposed = catalog_identity_exposed(r->route);
+    if (exposed == NULL || !has_any(received, catalog_identity_names(exposed)))
+        return true;
+    struct filter *f = mem_alloc(sizeof(*f));
+    f->base = (struct script_fetch_filter){filter_apply, filter_destroy};
+    f->exposed = json_incref(exposed);
+    arena_init(&f->arena, r->proxy->options.module_memory);
+    script_run_set_fetch_filter(run, &f->base);
+    return http_head_copy(&f->arena, &(struct http_head){.headers = *received}, &f->received);
 }

@@ -14,7 +14,9 @@ void proxy_identity_drop_for_upstream(const struct proxy_request *r,
                                       const struct http_headers *received,
                                       struct http_headers *list);
 
-/* The same for a fetch() of url: script_stream_ops.drop_identity. */
-void proxy_identity_drop_for_fetch(void *request, struct str url, struct http_headers *list);
+/* Does the same for each fetch() of a new run. Returns false at the memory limit. */
+bool proxy_identity_filter_fetches(const struct proxy_request *r,
+                                   const struct http_headers *received, struct script_run *run)
+    __attribute__((warn_unused_result));
 
 #endif

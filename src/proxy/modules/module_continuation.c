@@ -94,7 +94,7 @@ struct module_continuation *module_continuation_save(const struct proxy_request 
         !copy_gateway_headers(a, &x->request_headers, &c->gateway_headers) ||
         !copy_headers(a, &x->private_headers, &c->private_headers))
         return NULL;
-    if (catalog_identity_names(r->route) != NULL &&
+    if (catalog_identity_exposed(r->route) != NULL &&
         !copy_headers(a, x->first_headers, &c->first_headers))
         return NULL;
     if (r->held != NULL ? !copy_held(a, r->held, &c->held)

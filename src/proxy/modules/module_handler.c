@@ -6,6 +6,7 @@
 #include "proxy/client_country.h"
 #include "proxy/client_ip.h"
 #include "proxy/forward/proxy_hops.h"
+#include "proxy/forward/proxy_identity.h"
 #include "proxy/forward/proxy_mtls.h"
 #include "proxy/modules/handler_cache.h"
 #include "proxy/modules/module_breaker.h"
@@ -144,7 +145,8 @@ bool module_handler_begin(struct module_handler *h, const struct http_headers *h
         x->request_headers.v[i] = headers->v[i];
     h->revision = handler_cache_revision(r);
     h->run = script_run_create(h->program, x);
-    return true;
+    return proxy_identity_filter_fetches(
+        r, r->script != NULL ? r->script->first_headers : &head->headers, h->run);
 }
 
 static void on_call_done(void *user, const struct script_outcome *outcome)

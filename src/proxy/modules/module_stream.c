@@ -13,7 +13,6 @@
 #include "proxy/forward/proxy_attempt.h"
 #include "proxy/forward/proxy_endpoint.h"
 #include "proxy/forward/proxy_grpc.h"
-#include "proxy/forward/proxy_identity.h"
 #include "proxy/forward/proxy_upload.h"
 #include "proxy/modules/module_call.h"
 #include "proxy/modules/module_credential.h"
@@ -192,7 +191,6 @@ const struct script_stream_ops module_stream_flow = {
     .retry = module_retry_request,
     .remove_credentials = module_credential_remove,
     .claim_header = module_headers_claim,
-    .drop_identity = proxy_identity_drop_for_fetch,
     .hold_body = module_memory_hold,
     .reject_body = reject_body,
     .connect_websocket = module_websocket_connect,

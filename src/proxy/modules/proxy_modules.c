@@ -12,6 +12,7 @@
 #include "proxy/forward/proxy_attempt.h"
 #include "proxy/forward/proxy_endpoint.h"
 #include "proxy/forward/proxy_headers.h"
+#include "proxy/forward/proxy_identity.h"
 #include "proxy/forward/proxy_mtls.h"
 #include "proxy/forward/proxy_upload.h"
 #include "proxy/modules/first_event.h"
@@ -177,7 +178,7 @@ static bool begin_run(struct proxy_request *r)
         return false;
     r->run = script_run_create(r->program, &m->x);
     r->script = &m->x;
-    return true;
+    return proxy_identity_filter_fetches(r, m->x.first_headers, r->run);
 }
 
 enum proxy_action proxy_modules_begin(struct proxy_request *r)

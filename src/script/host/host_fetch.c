@@ -398,6 +398,13 @@ static bool hold_body(struct host_fetch *h)
     return false;
 }
 
+static void on_request(void *user, struct str url, struct http_headers *headers)
+{
+    const struct host_fetch *h = user;
+    if (h->run->fetch_filter != NULL)
+        h->run->fetch_filter->apply(h->run->fetch_filter, url, headers);
+}
+
 /* Starts the fetch that the arguments describe. */
 static enum err_code begin(struct host_fetch *h, JSContextRef ctx, const JSValueRef argv[],
                            struct http_client *client, struct err *e)
@@ -410,6 +417,7 @@ static enum err_code begin(struct host_fetch *h, JSContextRef ctx, const JSValue
         .has_body = !JSValueIsUndefined(ctx, argv[4]),
         .on_websocket = h->websocket_id > 0 ? on_websocket : NULL,
         .on_encoded = on_encoded,
+        .on_request = client == NULL ? on_request : NULL,
         .idle_timeout_ms = h->run->module->own_wall_ms,
     };
     h->is_writing = q.streams_body = q.has_body && JSValueIsNumber(ctx, argv[4]);
@@ -422,9 +430,6 @@ static enum err_code begin(struct host_fetch *h, JSContextRef ctx, const JSValue
                        HEADER_COUNT_MAX, REQUEST_BYTES_MAX);
     }
     const struct script_exchange *x = h->run->x;
-    if (client == NULL && x != NULL && x->stream_ops != NULL &&
-        x->stream_ops->drop_identity != NULL)
-        x->stream_ops->drop_identity(x->stream_user, q.url, &q.fields);
     if (x != NULL && x->fetch_observer != NULL)
         h->traced = x->fetch_observer->begin(x->stream_user, q.method, q.url);
     JSValueRef conversion_error = NULL;

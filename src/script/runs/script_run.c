@@ -343,6 +343,11 @@ struct script_run *script_run_create(struct script_program *p, struct script_exc
     return r;
 }
 
+void script_run_set_fetch_filter(struct script_run *r, struct script_fetch_filter *f)
+{
+    r->fetch_filter = f;
+}
+
 /* Discards the partial response of a failed function, so that error handlers start clean. */
 static void discard_response(struct script_run *r)
 {
@@ -643,6 +648,8 @@ void script_run_destroy(struct script_run *r)
     free(r->caller);
     free(r->certificate);
     free(r->host);
+    if (r->fetch_filter != NULL)
+        r->fetch_filter->destroy(r->fetch_filter);
     script_quotas_unref(r->quotas);
     if (r->routes != NULL)
         http_client_destroy(r->routes->client);

@@ -115,10 +115,11 @@ struct script_run {
     struct script_body_stream body_stream;
     struct script_received received;
     struct script_values values;
-    struct script_routes *routes; /* owned; NULL until script_run_routes() */
-    struct script_quotas *quotas; /* a reference; may be NULL */
-    struct script_finish *finish; /* owned; NULL until script_finish_begin() */
-    struct str checked_json;      /* a value of the received body that members() has found valid */
+    struct script_routes *routes;             /* owned; NULL until script_run_routes() */
+    struct script_fetch_filter *fetch_filter; /* owned; may be NULL */
+    struct script_quotas *quotas;             /* a reference; may be NULL */
+    struct script_finish *finish;             /* owned; NULL until script_finish_begin() */
+    struct str checked_json; /* a value of the received body that members() has found valid */
 };
 
 /* Runs the program's asynchronous top-level code as the call of this run, with the limits of

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import http from 'node:http';
 import test from 'node:test';
-import { withGateway, withUpstream } from '../lib/gateway.mjs';
+import { until, withGateway, withUpstream } from '../lib/gateway.mjs';
 
 const echo = (request, response) => request.resume().on('end', () => response.end(JSON.stringify({ ...request.headers, trailers: request.trailers })));
 
@@ -51,6 +51,40 @@ test("the upstream gets a module's identity header, but not the client's", () =>
     assert.doesNotMatch(await through('worker'), /forged/);
     assert.equal(await send('/worker', 'forged,\xff'), undefined);
 }))));
+
+// Each calls send() at another time, or by another way.
+const SENDERS = {
+    late: 'export default { fetch(q, e, c) { const h = [...q.headers]; c.waitUntil(scheduler.wait(50).then(() => send(h))); return fetch(q); } };',
+    finished: 'export function requestModifier(ctx) { ctx.set("h", [...ctx.request().headers]); } export const requestFinished = (ctx) => send(ctx.get("h"));',
+    authenticate: 'export async function authenticate(ctx) { await send([...ctx.request().headers]); return { id: "ada", issuer: "test" }; }',
+    redirect: 'export default { fetch: (q) => fetch(OTHER + "/redirect", { headers: [...q.headers] }) };',
+    replaced: 'export default { async fetch(q) { await fetch(OTHER + "/replace"); return send([...q.headers]); } };',
+    chosen: 'export async function requestModifier(ctx) { await fetch(OTHER + "/replace"); ctx.request().service = "app"; }',
+};
+
+test('the header is dropped after the response, after a redirect, and after the route was replaced', () => withGateway({ workers: 1 }, async (gateway) => {
+    const received = [];
+    const route = { name: 'open', paths: ['/open'], service: 'other' };
+    const record = (request, response) => response.end(String(received.push(request.headers)));
+    await withUpstream(record, (app) => withUpstream(async ({ url }, response) => {
+        if (url === '/replace') await gateway.put('route', route);
+        response.writeHead(url === '/redirect' ? 307 : 200, { Location: app }).end();
+    }, async (other) => {
+        await gateway.put('service', { name: 'app', urls: [app] });
+        await gateway.put('service', { name: 'other', urls: [other] });
+        await gateway.put('route', { name: 'admin', paths: ['/admin'], service: 'app', tags: ['identity-header:Remote-User'] });
+        for (const [name, source] of Object.entries(SENDERS)) {
+            await gateway.module(name, `const OTHER = "${other}", send = (headers) => fetch("${app}", { headers }); ${source}`);
+            const use = name === 'authenticate' ? { policies: { auth: { module: { name } } } } : { modules: [name] };
+            for (const [tags, user] of [[[], undefined], [['accept:identity_header_passed'], 'forged']]) {
+                await gateway.put('route', { ...route, ...use, tags });
+                assert.equal((await gateway.proxy('/open', { headers: { 'Remote-User': 'forged', 'X-Kept': name } })).status, 200, name);
+                const headers = await until(`${name} has sent its request`, () => received.pop());
+                assert.deepEqual([headers['x-kept'], headers['remote-user']], [name, user]);
+            }
+        }
+    }));
+}));
 
 test("a site's application sees only the identity that the site has checked", () => withUpstream((_, response) => response.setHeader('Remote-User', 'ada').end(), (url) => withGateway({
     modules: [{ name: 'app', payloadRaw: 'export default { fetch: (request) => Response.json(request.headers.get("Remote-User")) };' }],
