@@ -12,6 +12,7 @@
 #include "admin/diagnose/route_guards.h"
 #include "admin/diagnose/shadow_check.h"
 #include "base/mem.h"
+#include "change/gaps/gap_claims.h"
 #include "change/gaps/gap_probe.h"
 #include "codec/json/json.h"
 #include "model/model_listener.h"
@@ -33,6 +34,7 @@ struct job {
     struct host_checks *hosts;
     struct route_guards guards;
     struct change_server server;
+    json_t *claims;
     /* Of the current namespace: */
     json_t *used_services; /* as keys */
     json_t *schemas;       /* of the modules whose options have references, by name */
@@ -261,7 +263,8 @@ static void on_namespace(void *user, const struct model_ref *ref, struct str val
     policies_each_reference(ns->namespace.policies, note_service, j);
     node_gather_each_in(j->read, MODEL_ROUTE, ref->name, on_route, j);
     node_gather_each_in(j->read, MODEL_SERVICE, ref->name, on_service, j);
-    struct gap_scope scope = {.ns = &ns->namespace, .read = j->read, .server = j->server};
+    struct gap_scope scope = {
+        .ns = &ns->namespace, .read = j->read, .server = j->server, .claims = j->claims};
     for (size_t i = 0; i < j->n; i++)
         vec_push(&scope, ((struct gap_scope_route){&j->v[i]->route, .inputs = GAP_SCOPE_ALL}));
     json_t *with_gaps = gap_checks_namespace(&scope, ns, j->findings);
@@ -288,9 +291,11 @@ void config_checks_run(struct store_read *read, const json_t *args, const struct
                     .findings = f,
                     .hosts = host_checks_create(read, o->default_namespace),
                     .server = o->server,
+                    .claims = gap_claims_of_store(read, json_object_get(args, "roles")),
                     .guards.read = read};
     host_checks_run(j.hosts, args, f);
     node_gather_each(read, args, MODEL_NAMESPACE, on_namespace, &j);
     route_guards_finish(&j.guards);
     host_checks_destroy(j.hosts);
+    json_decref(j.claims);
 }

@@ -40,11 +40,26 @@ bool gap_check_needs_certificate(struct gap_scope *s, const struct model_route *
     return route->listeners.n == 0 && mtls_hosts_cover(&s->hosts, &route->match.hosts);
 }
 
+bool gap_check_found_identity(struct gap_check *c, const char *header, const char *ns,
+                              const char *route)
+{
+    return gap_check_found(c, "policies.auth",
+                           "a client can send its own %s to the upstream, which trusts it from "
+                           "%s %s%s%s; add the tag " IDENTITY_HEADERS_DROP "%s",
+                           header, route != NULL ? "route" : "namespace", ns,
+                           route != NULL ? "/" : "", route != NULL ? route : "", header);
+}
+
+bool gap_check_forwards(const struct gap_check *c)
+{
+    return backends_has_service(c->route) &&
+           restrictions_responder(c->settings, POLICIES_RESPONDS_EARLY) == NULL &&
+           restrictions_responder(c->settings, POLICIES_REJECTS) == NULL;
+}
+
 const char *gap_check_first_passed(const struct gap_check *c, const json_t *names)
 {
-    if (json_array_size(names) == 0 || !backends_has_service(c->route) || c->route->modules.n > 0 ||
-        restrictions_responder(c->settings, POLICIES_RESPONDS_EARLY) != NULL ||
-        restrictions_responder(c->settings, POLICIES_REJECTS) != NULL)
+    if (json_array_size(names) == 0 || c->route->modules.n > 0 || !gap_check_forwards(c))
         return NULL;
     for (size_t i = 0; i < json_array_size(names); i++) {
         if (!identity_headers_is_dropped(c->settings, json_text_str(json_array_get(names, i))))

@@ -37,6 +37,13 @@ bool gap_check_is_public(const struct model_route *route);
 /* Returns true if every domain that reaches the route requires a client certificate. */
 bool gap_check_needs_certificate(struct gap_scope *s, const struct model_route *route);
 
+/* Like gap_check_found(), for an identity header that a route sets. route is NULL for its namespace. */
+bool gap_check_found_identity(struct gap_check *c, const char *header, const char *ns,
+                              const char *route);
+
+/* Returns true if the route's policies let requests reach a service. */
+bool gap_check_forwards(const struct gap_check *c);
+
 /* Returns the first of the names whose header the upstream can get from the client, or NULL. Modules
  * may remove any. */
 const char *gap_check_first_passed(const struct gap_check *c, const json_t *names);

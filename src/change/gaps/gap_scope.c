@@ -87,6 +87,11 @@ static json_t *describe_service(const struct model_resource *r, struct str name)
     return endpoints;
 }
 
+json_t *gap_scope_service_endpoints(struct gap_scope *s, const struct model_ref *service)
+{
+    return facts_of(s, service, describe_service);
+}
+
 json_t *gap_scope_endpoints(struct gap_scope *s, const char *ns, const char *service)
 {
     const struct model_ref ref = {.kind = MODEL_SERVICE, .ns = str_of(ns), .name = str_of(service)};

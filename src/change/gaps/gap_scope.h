@@ -39,6 +39,7 @@ struct gap_scope {
     const struct model_resource *(*find_decoded)(void *user, const struct model_ref *ref);
     void *user;
     struct change_server server;
+    json_t *claims; /* see gap_claims.h; may be NULL */
     VEC_OF(struct gap_scope_route);
 
     char mtls_domain[MODEL_NAME_MAX + 1]; /* one that requires a client certificate, or "" */
@@ -77,6 +78,9 @@ void gap_scope_add_stored_domain(struct gap_scope *s, struct str name, struct st
 /* Returns the endpoints of a route's service as a borrowed object: "localhost:3000" has the path of
  * its URL. A service without URLs, or of another namespace, is its own endpoint. */
 json_t *gap_scope_endpoints(struct gap_scope *s, const char *ns, const char *service);
+
+/* The same for a service of any namespace. */
+json_t *gap_scope_service_endpoints(struct gap_scope *s, const struct model_ref *service);
 
 /* Returns true if the service has an endpoint in open_admin_ports. */
 bool gap_scope_is_admin_api(struct gap_scope *s, const char *ns, const char *service);

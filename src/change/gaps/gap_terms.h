@@ -16,6 +16,9 @@ struct gap_terms_route {
 /* Classifies a route by its own fields. */
 struct gap_terms_route gap_terms_classify(const struct model_route *route);
 
+/* The route index files each route with an identity-header tag under this term. */
+enum { GAP_TERMS_CLAIMS = 1 };
+
 typedef void (*gap_terms_fn)(void *user, uint32_t term);
 
 /* Calls fn with the terms under which the route is filed. */

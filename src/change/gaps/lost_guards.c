@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/container.h"
+#include "change/gaps/gap_claims.h"
 #include "change/gaps/gap_probe.h"
 #include "change/gaps/gap_target.h"
 #include "codec/http/http_head.h"
@@ -476,14 +477,7 @@ static bool passes_identity(struct gap_check *c, struct guard_settings owner)
             (void)json_array_remove(names, i);
     }
     const char *name = gap_check_first_passed(c, names);
-    const bool passes = name != NULL;
-    if (passes) {
-        (void)gap_check_found(c, "policies.auth",
-                              "a client can send its own %s to the upstream, which trusts it from "
-                              "%s %s%s%s; add the tag " IDENTITY_HEADERS_DROP "%s",
-                              name, route != NULL ? "route" : "namespace", c->route->ns,
-                              route != NULL ? "/" : "", route != NULL ? route : "", name);
-    }
+    const bool passes = name != NULL && gap_check_found_identity(c, name, c->route->ns, route);
     json_decref(names);
     return passes;
 }
@@ -517,7 +511,7 @@ bool lost_guards_identity(struct gap_check *c)
             gap_target_shared(c->scope, other, c->route, targets) && !targets[0].is_folder)
             return true;
     }
-    return false;
+    return gap_scope_is_changed(c->scope, c->index) && gap_claims_check(c);
 }
 
 bool lost_guards_headers(struct gap_check *c)

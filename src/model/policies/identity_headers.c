@@ -20,6 +20,15 @@ bool identity_headers_has_tag(const struct model_route *route, const char *kind,
     return false;
 }
 
+bool identity_headers_has_claim(const struct model_route *route)
+{
+    for (size_t i = 0; i < route->tags.n; i++) {
+        if (identity_headers_of_tag(route->tags.v[i], IDENTITY_HEADERS_CLAIM).len > 0)
+            return true;
+    }
+    return false;
+}
+
 static json_t *value_of(struct guard_settings s, const char *path)
 {
     return json_text_unconst(guard_settings_section(s, path));

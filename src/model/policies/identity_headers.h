@@ -15,6 +15,8 @@ struct str identity_headers_of_tag(const char *tag, const char *kind);
 
 bool identity_headers_has_tag(const struct model_route *route, const char *kind, struct str name);
 
+bool identity_headers_has_claim(const struct model_route *route);
+
 /* Returns a new array of the route's identity headers. with_set includes those that its headers
  * policy sets or adds from the caller. */
 json_t *identity_headers_of(struct guard_settings s, bool with_set)

@@ -5,6 +5,7 @@
 
 #include "base/container.h"
 #include "base/log.h"
+#include "change/gaps/gap_claims.h"
 #include "change/gaps/guard_gaps.h"
 #include "codec/json/json.h"
 #include "common/change_setup.h"
@@ -18,6 +19,7 @@ struct job {
     struct store_read *read;
     json_t *keys;       /* the store keys of the file's resources, as a set */
     json_t *namespaces; /* the enum gap_scope_input that the file sets, by name */
+    json_t *claims;
     size_t warnings;
     /* Of the current namespace: */
     struct gap_scope scope;
@@ -106,6 +108,7 @@ static void check_namespace(struct job *j, struct str name)
     j->other_routes = 0;
     j->scope = (struct gap_scope){.ns = ns != NULL ? &ns->namespace : NULL,
                                   .read = j->read,
+                                  .claims = j->claims,
                                   .server = change_setup_server(j->config)};
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
         buf_clear(&key);
@@ -135,11 +138,13 @@ void init_gaps_log(struct store *store, const struct config *config)
     note_entries(&j, "domains", MODEL_DOMAIN, GAP_SCOPE_DOMAINS);
     note_entries(&j, "services", MODEL_SERVICE, GAP_SCOPE_SERVICE);
     note_entries(&j, "routes", MODEL_ROUTE, 0);
+    j.claims = json_object_size(j.namespaces) > 0 ? gap_claims_of_store(j.read, NULL) : NULL;
     json_object_foreach(j.namespaces, name, inputs)
     {
         j.inputs = (unsigned)json_integer_value(inputs);
         check_namespace(&j, str_of(name));
     }
+    json_decref(j.claims);
     json_decref(j.keys);
     json_decref(j.namespaces);
     store_read_end(j.read);

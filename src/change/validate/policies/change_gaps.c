@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "change/gaps/gap_claims.h"
 #include "change/gaps/gap_target.h"
 #include "change/gaps/guard_gaps.h"
 #include "change/validate/validation_cache.h"
@@ -19,6 +20,7 @@ enum {
     DOMAINS_MAX = 64,
     ROUTES_MAX = 256,
     TERM_ROUTES_MAX = 64,
+    CLAIMS_MAX = 16,
     PATH_SIZE = 256
 };
 
@@ -27,6 +29,7 @@ struct check {
     struct validation_cache *facts;
     struct route_index *index;
     const struct change_server *server;
+    json_t *claims; /* NULL until the first written route */
     size_t warnings;
 
     /* Of the current namespace: */
@@ -306,6 +309,37 @@ static void add_routes(struct check *c, const struct group *g, bool may_narrow)
     json_decref(c->seen);
 }
 
+/* Reads the claims of the request, and a sample of the stored ones, once. Those in the scope show
+ * what its own namespace drops. */
+static void add_claims(struct check *c)
+{
+    struct route_index_keys keys = {0};
+    const bool is_first = c->claims == NULL;
+    if (is_first) {
+        c->claims = json_object();
+        route_index_sample(c->index, c->scope.read, GAP_TERMS_CLAIMS, CLAIMS_MAX, &keys);
+    }
+    c->scope.claims = c->claims;
+    for (size_t i = 0; is_first && i < c->request->n; i++) {
+        if (change_part_is(&c->request->parts[i], CHANGE_PUT, MODEL_ROUTE))
+            gap_claims_add(&c->scope, &c->request->parts[i].resource->route);
+    }
+    for (size_t i = 0; i < keys.n; i++) {
+        struct model_ref ref;
+        struct str value = {0};
+        if (!stays(c, keys.v[i], &ref) || !roles_allow(c->request->roles, &ref, ROLES_READ) ||
+            !store_get(c->scope.read, STORE_RESOURCES, keys.v[i], &value))
+            continue;
+        const struct validation_cache_route *stored =
+            validation_cache_route(c->facts, keys.v[i], value);
+        if (stored != NULL)
+            gap_claims_add(&c->scope, stored->route);
+    }
+    for (size_t i = 0; i < c->scope.n; i++)
+        gap_claims_add(&c->scope, c->scope.v[i].model);
+    vec_finish(&keys);
+}
+
 /* --- namespaces --- */
 
 static bool has_client_ca(const struct model_resource *domain)
@@ -367,6 +401,8 @@ static void check_group(struct check *c, const struct group *g)
         add_routes(c, g, true);
         if (c->needs_all)
             add_routes(c, g, false);
+        if (c->scope.n > 0)
+            add_claims(c);
         guard_gaps_check_routes(&c->scope, warn, c);
         if (!warn_of_restored_guard(c, g))
             guard_gaps_check_spellings(&c->scope, warn, c);
@@ -448,5 +484,6 @@ void change_gaps_check(const struct change_hosts_request *r, struct validation_c
             g.n++;
         check_group(&c, &g);
     }
+    json_decref(c.claims);
     vec_finish(&parts);
 }

@@ -13,6 +13,7 @@
 #include "change/gaps/gap_terms.h"
 #include "io/loop.h"
 #include "model/modules/guard_modules.h"
+#include "model/policies/identity_headers.h"
 #include "model/policies/policies.h"
 #include "model/routes/backends.h"
 #include "model/services/service_sharing.h"
@@ -156,6 +157,8 @@ static void add_gap_terms(struct route_index_terms *terms, const struct model_ro
         gap_terms_each_own(r, add_term, terms);
     r.is_guard = false;
     gap_terms_each_own(r, add_term, terms);
+    if (identity_headers_has_claim(route))
+        add_term(terms, GAP_TERMS_CLAIMS);
 }
 
 static void add_route(struct route_index_terms *terms, struct str ns,
