@@ -19,6 +19,7 @@
 #include "proxy/downstream/proxy_response.h"
 #include "proxy/forward/proxy_headers.h"
 #include "proxy/forward/proxy_hops.h"
+#include "proxy/forward/proxy_identity.h"
 #include "proxy/forward/proxy_pin.h"
 #include "proxy/proxy_error.h"
 #include "proxy/request_variable.h"
@@ -131,6 +132,7 @@ static bool build_request(struct proxy_request *r, struct forward_auth *f)
                              &f->auth_request.target))
         return false;
     filter_headers(policy, &r->headers);
+    proxy_identity_drop_for_auth(r, policy->url);
     if (!add_forwarded_headers(r, f, &r->headers) || !set_headers(r, policy))
         return false;
     f->auth_request.method = STR("GET");

@@ -304,13 +304,14 @@ static struct str service_name(const struct proxy_request *r)
     return http_head_is_value(name) ? name : STR("");
 }
 
-static void clean_after_modules(struct proxy_request *r)
+static bool clean_after_modules(struct proxy_request *r)
 {
     if (r->script->headers_written)
         remove_dgate(&r->headers);
     proxy_identity_drop_for_upstream(r, r->script->first_headers, &r->headers);
     if (r->upload.trailers != NULL)
         r->upload.trailers = proxy_headers_trailers(r, r->upload.trailers);
+    return r->attempt.private_headers == NULL || proxy_identity_drop_private(r);
 }
 
 bool proxy_headers_complete(struct proxy_request *r)
@@ -320,9 +321,7 @@ bool proxy_headers_complete(struct proxy_request *r)
     if (r->headers_complete)
         return true;
     r->headers_complete = true;
-    if (r->script != NULL)
-        clean_after_modules(r);
-    if (!adapt_for_modules(r))
+    if ((r->script != NULL && !clean_after_modules(r)) || !adapt_for_modules(r))
         return false;
     if (r->service_model->hide_via)
         (void)http_head_remove_id(list, HTTP_HEADER_VIA);

@@ -30,8 +30,8 @@ static bool has_name(const struct http_headers *list, struct str name)
 /* A module's copy joins the values of one name with commas, and may re-encode what is not ASCII. */
 static bool may_be_copy(struct str copy, struct str value)
 {
-    return !utf8_is_ascii(value) ||
-           (str_starts(copy, value) && (copy.len == value.len || copy.p[value.len] == ','));
+    return !utf8_is_ascii(value) || str_eq(copy, value) ||
+           (str_contains(copy, STR(",")) && str_contains(copy, value));
 }
 
 static bool is_copy(const struct http_header *f, const struct http_headers *received)
@@ -73,6 +73,27 @@ void proxy_identity_drop_for_upstream(const struct proxy_request *r,
     if (r->attempt.url == &r->attempt.module_url)
         to = (struct catalog_identity_target){.url = r->attempt.url->text};
     drop_copies(exposed, &to, received, list);
+}
+
+bool proxy_identity_drop_private(struct proxy_request *r)
+{
+    if (catalog_identity_exposed(r->route) == NULL)
+        return true;
+    struct arena *a = r->script->arena;
+    struct http_head *copy = arena_alloc(a, sizeof(*copy));
+    if (copy == NULL ||
+        !http_head_copy(a, &(struct http_head){.headers = *r->attempt.private_headers}, copy))
+        return false;
+    proxy_identity_drop_for_upstream(r, r->script->first_headers, &copy->headers);
+    r->attempt.private_headers = &copy->headers;
+    return true;
+}
+
+void proxy_identity_drop_for_auth(struct proxy_request *r, struct str url)
+{
+    drop_copies(catalog_identity_exposed(r->route),
+                &(struct catalog_identity_target){.url = url, .is_fetch = true},
+                &r->down->request->headers, &r->headers);
 }
 
 /* --- fetch() --- */

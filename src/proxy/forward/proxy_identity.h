@@ -14,6 +14,12 @@ void proxy_identity_drop_for_upstream(const struct proxy_request *r,
                                       const struct http_headers *received,
                                       struct http_headers *list);
 
+/* Does the same with the private headers that modules have set. Returns false at the memory limit. */
+bool proxy_identity_drop_private(struct proxy_request *r) __attribute__((warn_unused_result));
+
+/* Does the same with r->headers, for the service of forward authentication. */
+void proxy_identity_drop_for_auth(struct proxy_request *r, struct str url);
+
 /* Does the same for each fetch() of a new run. Returns false at the memory limit. */
 bool proxy_identity_filter_fetches(const struct proxy_request *r,
                                    const struct http_headers *received, struct script_run *run)

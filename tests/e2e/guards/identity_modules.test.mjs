@@ -52,13 +52,17 @@ test("the upstream gets a module's identity header, but not the client's", () =>
     assert.equal(await send('/worker', 'forged,\xff'), undefined);
 }))));
 
-// Each calls send() at another time, or by another way.
+// Each reaches the upstream at another time, or by another way.
 const SENDERS = {
     late: 'export default { fetch(q, e, c) { const h = [...q.headers]; c.waitUntil(scheduler.wait(50).then(() => send(h))); return fetch(q); } };',
     finished: 'export function requestModifier(ctx) { ctx.set("h", [...ctx.request().headers]); } export const requestFinished = (ctx) => send(ctx.get("h"));',
     authenticate: 'export async function authenticate(ctx) { await send([...ctx.request().headers]); return { id: "ada", issuer: "test" }; }',
     redirect: 'export default { fetch: (q) => fetch(OTHER + "/redirect", { headers: [...q.headers] }) };',
     replaced: 'export default { async fetch(q) { await fetch(OTHER + "/replace"); return send([...q.headers]); } };',
+    joined: 'export default { fetch: (q) => send({ "Remote-User": "guest", ...Object.fromEntries(q.headers) }) };',
+    private: `export function requestModifier(ctx) { const q = ctx.request(), user = q.headers.get("Remote-User");
+        q.service = "app"; q.headers.delete("Remote-User"); q.setPrivateHeader("Remote-User", user); }`,
+    forward: '',
     chosen: 'export async function requestModifier(ctx) { await fetch(OTHER + "/replace"); ctx.request().service = "app"; }',
 };
 
@@ -75,12 +79,13 @@ test('the header is dropped after the response, after a redirect, and after the 
         await gateway.put('route', { name: 'admin', paths: ['/admin'], service: 'app', tags: ['identity-header:Remote-User'] });
         for (const [name, source] of Object.entries(SENDERS)) {
             await gateway.module(name, `const OTHER = "${other}", send = (headers) => fetch("${app}", { headers }); ${source}`);
-            const use = name === 'authenticate' ? { policies: { auth: { module: { name } } } } : { modules: [name] };
+            const auth = { authenticate: { module: { name } }, forward: { forward: { url: app } } }[name];
+            const use = auth ? { policies: { auth } } : { modules: [name] };
             for (const [tags, user] of [[[], undefined], [['accept:identity_header_passed'], 'forged']]) {
                 await gateway.put('route', { ...route, ...use, tags });
                 assert.equal((await gateway.proxy('/open', { headers: { 'Remote-User': 'forged', 'X-Kept': name } })).status, 200, name);
                 const headers = await until(`${name} has sent its request`, () => received.pop());
-                assert.deepEqual([headers['x-kept'], headers['remote-user']], [name, user]);
+                assert.deepEqual([headers['x-kept'], headers['remote-user']?.split(', ').at(-1)], [name, user]);
             }
         }
     }));
