@@ -102,6 +102,20 @@ json_t *gap_claims_of_store(struct store_read *read, const json_t *roles)
     return claims;
 }
 
+bool gap_claims_are_foreign(struct gap_scope *s, const struct model_service *service)
+{
+    json_t *endpoints =
+        json_object_size(s->claims) > 0 ? gap_scope_endpoints(s, service->ns, service->name) : NULL;
+    for (void *it = json_object_iter(endpoints); it != NULL;
+         it = json_object_iter_next(endpoints, it)) {
+        const json_t *namespaces = json_object_get(s->claims, json_object_iter_key(it));
+        if (json_object_size(namespaces) >
+            (json_object_get(namespaces, service->ns) != NULL ? 1 : 0))
+            return true;
+    }
+    return false;
+}
+
 static bool check_upstream(struct gap_check *c, json_t *namespaces)
 {
     json_t *own = json_object_get(namespaces, c->route->ns);

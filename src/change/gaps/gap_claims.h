@@ -14,6 +14,9 @@ void gap_claims_add(struct gap_scope *s, const struct model_route *route);
 json_t *gap_claims_of_store(struct store_read *read, const json_t *roles)
     __attribute__((warn_unused_result));
 
+/* Returns true if another namespace has a claim on an endpoint of the service. */
+bool gap_claims_are_foreign(struct gap_scope *s, const struct model_service *service);
+
 /* Finds a header that the route passes, and that only other namespaces claim for its upstream. */
 bool gap_claims_check(struct gap_check *c);
 

@@ -511,7 +511,8 @@ bool lost_guards_identity(struct gap_check *c)
             gap_target_shared(c->scope, other, c->route, targets) && !targets[0].is_folder)
             return true;
     }
-    return gap_scope_is_changed(c->scope, c->index) && gap_claims_check(c);
+    return (c->scope->v[c->index].inputs & ~(unsigned)GAP_SCOPE_DOMAINS) != 0 &&
+           gap_claims_check(c);
 }
 
 bool lost_guards_headers(struct gap_check *c)

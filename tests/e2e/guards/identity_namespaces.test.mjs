@@ -38,6 +38,8 @@ test('the start, writes and doctor warn those who may read both namespaces', () 
     await expect(false, { tags: ['drop-header:remote-user'] });
     await expect(false, { tags: ['accept:identity_header_passed'] });
     await expect(false, { policies: { headers: { request: { remove: ['Remote-User'] } } } });
+    const moved = await ok('root', 'PUT', 'service/b/other', { urls: ['http://localhost:3000'] });
+    assert.match(moved.warnings.find((text) => text.includes('route b/r8')), WARNING);
     // One claim protects its whole namespace.
     await expect(false, { tags: ['identity-header:Remote-User'] });
     await expect(false, {});

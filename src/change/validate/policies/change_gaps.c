@@ -29,7 +29,7 @@ struct check {
     struct validation_cache *facts;
     struct route_index *index;
     const struct change_server *server;
-    json_t *claims; /* NULL until the first written route */
+    json_t *claims; /* NULL until read_claims() */
     size_t warnings;
 
     /* Of the current namespace: */
@@ -272,11 +272,44 @@ static void add_near(struct check *c, size_t n, bool only_guards)
     }
 }
 
-static bool is_admin_api(struct check *c, const struct change_part *part)
+/* Reads the claims of the request, and a sample of the stored ones, once. */
+static void read_claims(struct check *c)
 {
-    return change_part_is(part, CHANGE_PUT, MODEL_SERVICE) &&
-           gap_scope_is_admin_api(&c->scope, part->resource->service.ns,
-                                  part->resource->service.name);
+    struct route_index_keys keys = {0};
+    if (c->claims != NULL)
+        return;
+    c->scope.claims = c->claims = json_object();
+    for (size_t i = 0; i < c->request->n; i++) {
+        if (change_part_is(&c->request->parts[i], CHANGE_PUT, MODEL_ROUTE))
+            gap_claims_add(&c->scope, &c->request->parts[i].resource->route);
+    }
+    route_index_sample(c->index, c->scope.read, GAP_TERMS_CLAIMS, CLAIMS_MAX, &keys);
+    for (size_t i = 0; i < keys.n; i++) {
+        struct model_ref ref;
+        struct str value = {0};
+        if (!stays(c, keys.v[i], &ref) || !roles_allow(c->request->roles, &ref, ROLES_READ) ||
+            !store_get(c->scope.read, STORE_RESOURCES, keys.v[i], &value))
+            continue;
+        const struct validation_cache_route *stored =
+            validation_cache_route(c->facts, keys.v[i], value);
+        if (stored != NULL)
+            gap_claims_add(&c->scope, stored->route);
+    }
+    vec_finish(&keys);
+}
+
+/* Returns true for a service whose endpoints can open a gap in its routes. */
+static bool is_sensitive_service(struct check *c, const struct change_part *part)
+{
+    if (!change_part_is(part, CHANGE_PUT, MODEL_SERVICE))
+        return false;
+    const struct model_service *service = &part->resource->service;
+    if (gap_scope_is_admin_api(&c->scope, service->ns, service->name))
+        return true;
+    if (part->before == NULL)
+        return false;
+    read_claims(c);
+    return gap_claims_are_foreign(&c->scope, service);
 }
 
 /* A write with no guard near it reads no stored route. */
@@ -300,44 +333,13 @@ static void add_routes(struct check *c, const struct group *g, bool may_narrow)
     if (c->has_guards)
         add_near(c, n, false);
     for (size_t i = 0; (c->inputs & GAP_SCOPE_SERVICE) != 0 && i < g->n; i++) {
-        if (is_admin_api(c, g->v[i]))
+        if (is_sensitive_service(c, g->v[i]))
             add_users(c, MODEL_SERVICE, g->v[i]->ref.name);
     }
     /* The terms lead from a route without hosts to none with hosts. */
     if (c->inputs != 0 || c->has_guards)
         scan(c, MODEL_ROUTE, g->ns, c->inputs != 0 ? ROUTES_MAX : TERM_ROUTES_MAX / 2, on_route);
     json_decref(c->seen);
-}
-
-/* Reads the claims of the request, and a sample of the stored ones, once. Those in the scope show
- * what its own namespace drops. */
-static void add_claims(struct check *c)
-{
-    struct route_index_keys keys = {0};
-    const bool is_first = c->claims == NULL;
-    if (is_first) {
-        c->claims = json_object();
-        route_index_sample(c->index, c->scope.read, GAP_TERMS_CLAIMS, CLAIMS_MAX, &keys);
-    }
-    c->scope.claims = c->claims;
-    for (size_t i = 0; is_first && i < c->request->n; i++) {
-        if (change_part_is(&c->request->parts[i], CHANGE_PUT, MODEL_ROUTE))
-            gap_claims_add(&c->scope, &c->request->parts[i].resource->route);
-    }
-    for (size_t i = 0; i < keys.n; i++) {
-        struct model_ref ref;
-        struct str value = {0};
-        if (!stays(c, keys.v[i], &ref) || !roles_allow(c->request->roles, &ref, ROLES_READ) ||
-            !store_get(c->scope.read, STORE_RESOURCES, keys.v[i], &value))
-            continue;
-        const struct validation_cache_route *stored =
-            validation_cache_route(c->facts, keys.v[i], value);
-        if (stored != NULL)
-            gap_claims_add(&c->scope, stored->route);
-    }
-    for (size_t i = 0; i < c->scope.n; i++)
-        gap_claims_add(&c->scope, c->scope.v[i].model);
-    vec_finish(&keys);
 }
 
 /* --- namespaces --- */
@@ -380,11 +382,12 @@ static void check_group(struct check *c, const struct group *g)
     c->scope = (struct gap_scope){.read = change_view_read(c->request->view),
                                   .find_decoded = find_decoded,
                                   .user = c,
+                                  .claims = c->claims,
                                   .server = *c->server};
     for (size_t i = 0; i < g->n; i++) {
         const struct change_part *part = g->v[i];
         if (change_hosts_is_written(c->request, part))
-            inputs |= is_admin_api(c, part) ? GAP_SCOPE_SERVICE : inputs_of(part);
+            inputs |= is_sensitive_service(c, part) ? GAP_SCOPE_SERVICE : inputs_of(part);
         had_client_ca |= part->ref.kind == MODEL_DOMAIN && has_client_ca(part->before);
         if (change_part_is(part, CHANGE_PUT, MODEL_DOMAIN))
             gap_scope_add_domain(&c->scope, &part->resource->domain);
@@ -401,8 +404,10 @@ static void check_group(struct check *c, const struct group *g)
         add_routes(c, g, true);
         if (c->needs_all)
             add_routes(c, g, false);
-        if (c->scope.n > 0)
-            add_claims(c);
+        for (size_t i = 0; i < c->scope.n; i++) { /* the sample may lack the namespace's own */
+            read_claims(c);
+            gap_claims_add(&c->scope, c->scope.v[i].model);
+        }
         guard_gaps_check_routes(&c->scope, warn, c);
         if (!warn_of_restored_guard(c, g))
             guard_gaps_check_spellings(&c->scope, warn, c);
