@@ -34,6 +34,7 @@ enum {
     SLOW_QUERIES = 2, /* after so many slow queries in a row, connects wait for no recheck */
     FOLLOW_SPACING_MS = 20,
     NAME_MAX_LEN = 255,
+    CONTAINER_ID_LEN = 12,
     V4_FALLBACK_MS = 40, /* delay before the separate A query; about 50 ms with its round trip */
 };
 
@@ -203,14 +204,24 @@ static void record_duration(struct resolver_entry *e)
         e->slow_queries++;
 }
 
+/* "ID." or "ID.NETWORK.". Docker answers for a running container itself. It forwards the name of a
+ * stopped one, and that query can fail in any way. */
+static bool is_container(const struct resolver_entry *e)
+{
+    if (strspn(e->name, "0123456789abcdef") != CONTAINER_ID_LEN || e->name[CONTAINER_ID_LEN] != '.')
+        return false;
+    const char *network = e->name + CONTAINER_ID_LEN + 1;
+    return network[0] == '\0' || strcmp(network + strcspn(network, "."), ".") == 0;
+}
+
 static void cache_failure(struct resolver_entry *e, int status)
 {
     const struct resolver *r = e->resolver;
     record_duration(e);
     e->error = ares_strerror(status);
-    e->is_gone |= status == ARES_ENODATA || status == ARES_ENOTFOUND;
+    e->is_gone |= status == ARES_ENODATA || status == ARES_ENOTFOUND || is_container(e);
     e->due_ms = loop_now_ms(r->loop) + r->options.negative_ms;
-    if (status == ARES_ENOTFOUND && (!e->has_answer || e->answer.is_private)) {
+    if (is_container(e) || (status == ARES_ENOTFOUND && (!e->has_answer || e->answer.is_private))) {
         e->has_answer = false;
         save_answer(e);
     }
@@ -534,7 +545,8 @@ static bool awaits_recheck(struct resolver_entry *e)
     if (!e->answer.is_private && !e->is_suspect)
         return false;
     (void)expire(e);
-    return e->due_ms <= loop_now_ms(e->resolver->loop) && e->slow_queries < SLOW_QUERIES;
+    return e->due_ms <= loop_now_ms(e->resolver->loop) &&
+           (e->slow_queries < SLOW_QUERIES || is_container(e));
 }
 
 uint64_t resolver_prepare_connect(struct resolver *r, struct resolver_query *q, struct str host,
@@ -555,6 +567,8 @@ uint64_t resolver_prepare_connect(struct resolver *r, struct resolver_query *q, 
 bool resolver_fall_back(struct resolver_query *q, struct resolver_answer *ret)
 {
     struct resolver_entry *e = q->entry;
+    if (is_container(e))
+        return false;
     load_answer(e);
     if (!e->has_answer)
         return false;

@@ -7,7 +7,7 @@
  *
  * A private address may pass to another container at any time, whatever the TTL. So
  * resolver_prepare_connect() and resolver_follow() query such a name again after a second, and
- * NXDOMAIN ends its answer. */
+ * NXDOMAIN ends its answer. For a container's ID, such as "4f1c9a2b7e30.", any failure does. */
 #ifndef IO_RESOLVER_H
 #define IO_RESOLVER_H
 

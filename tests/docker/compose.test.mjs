@@ -1,8 +1,6 @@
 // The Compose file of the Docker guide, on a real engine.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import dgram from 'node:dgram';
-import { once } from 'node:events';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import https from 'node:https';
 import test, { after, before } from 'node:test';
@@ -90,16 +88,9 @@ test('a new gateway and a restarted provider carry on', async () => {
     await served('third.localhost', id);
 });
 
-test('without the provider, no route leads to the container that has taken its address', async (t) => {
-    const NXDOMAIN = 0x8183;
-    const host = await docker('network', 'inspect', '-f', '{{(index .IPAM.Config 0).Gateway}}', 'guide_default');
-    const dns = dgram.createSocket('udp4').on('message', (query, from) => {
-        query.writeUInt16BE(NXDOMAIN, 2);
-        dns.send(query, from.port, from.address);
-    });
-    await once(dns.bind(53, host), 'listening');
-    t.after(() => dns.close());
-    writeFileSync(`${dir}/dns.yaml`, `services: { gateway: { dns: ${host} } }`);
+test('without the provider, no route leads to the container that has taken its address', async () => {
+    // The engine has no name server, so no query for a stopped container gets NXDOMAIN.
+    writeFileSync(`${dir}/dns.yaml`, 'services: { gateway: { dns_search: example.test, dns_opt: ["ndots:1"] } }');
     await compose(`-f ${dir}/dns.yaml up --detach --pull never --no-deps gateway`);
     const open = await start('open.localhost');
     const address = await addressOf(open);
@@ -122,4 +113,15 @@ test('a container in two networks of the gateway is served', async () => {
     await docker('network', 'connect', 'guide_default', id);
     await docker('start', id);
     await served('both.localhost', id);
+});
+
+test('a site takes the network of its label, and finds its port in an internal one', async () => {
+    await docker('network', 'create', '--internal', 'inner');
+    await docker('network', 'connect', 'inner', 'guide-gateway-1');
+    await served('inner.localhost', await start('inner.localhost', 'inner'));
+    const id = await docker('create', '--network', 'guide_default', '-l', 'dgate.site=named.localhost', '-l', 'traefik.docker.network=inner', 'echo');
+    await docker('network', 'connect', 'inner', id);
+    await docker('start', id);
+    await served('named.localhost', id);
+    assert.ok((await docker('exec', 'guide-gateway-1', 'dgate', 'service', 'list', '-n', 'docker', '-o', 'json')).includes(`//${id.slice(0, 12)}.inner.:`));
 });

@@ -16,7 +16,7 @@ interface Listed {
 }
 
 interface Inspected {
-    Config: { StopSignal?: string };
+    Config: { StopSignal?: string; ExposedPorts?: Record<string, unknown> | null };
     State: { StartedAt: string };
 }
 
@@ -138,6 +138,8 @@ export class Engine {
     readonly #stopping = new Map<string, number>();
     /** An event can precede its effect on the list, so these are read once more. */
     #unsettled: string[] = [];
+    /** The results of #declaredPorts(). */
+    readonly #ports = new Map<string, number[]>();
     #prefix = "";
 
     /** Subscribes first, so that no change gets lost. */
@@ -174,6 +176,17 @@ export class Engine {
         return response.status === 404 ? undefined : parse(accepted(path, response).text);
     }
 
+    /** The list has no ports for a container that is only in internal networks. */
+    #declaredPorts(id: string): number[] {
+        if (!this.#ports.has(id)) {
+            const names = Object.keys(this.#inspect(id)?.Config.ExposedPorts ?? {});
+            const ports = names.filter((name) => name.endsWith("/tcp")).map((name) => parseInt(name, 10));
+            ports.sort((a, b) => a - b);
+            this.#ports.set(id, ports);
+        }
+        return this.#ports.get(id)!;
+    }
+
     #stops(id: string, signal: string): boolean {
         if (STOP_SIGNALS.includes(signal)) return true;
         const own = this.#inspect(id)?.Config.StopSignal?.toUpperCase().replace(/^SIG/, "") ?? "";
@@ -201,12 +214,17 @@ export class Engine {
         for (const item of items.reverse()) {
             if (item.State === "exited") this.#stopping.delete(item.Id);
             const container = containerOf(item, this.#stopping.has(item.Id));
+            if (container.exposed.length === 0 && container.labels.length > 0 && container.networks.length > 0)
+                container.exposed = this.#declaredPorts(item.Id);
             missing.delete(item.Id);
             if (JSON.stringify(container) === JSON.stringify(this.containers.get(item.Id))) continue;
             this.containers.set(item.Id, container);
             hasChanged = true;
         }
-        for (const id of missing) hasChanged = this.containers.delete(id) || hasChanged;
+        for (const id of missing) {
+            this.#ports.delete(id);
+            hasChanged = this.containers.delete(id) || hasChanged;
+        }
         return hasChanged;
     }
 }

@@ -74,16 +74,16 @@ function readLabels(container: Container): Labels {
     const all = new Options(container.labels);
     const [site, enable] = [all.below("dgate"), all.get("traefik.enable")];
     const traefik = isTrue(enable) ? all.below("traefik") : new Options();
-    const sites = site
-        .list("site")
-        .map((address) => ({ name: address.toLowerCase(), isSite: true, options: site, service: new Options() }));
+    const ofSite = { isSite: true, options: site, service: new Options(), network: all.get("traefik.docker.network") };
+    const sites = site.list("site").map((address) => ({ name: address.toLowerCase(), ...ofSite }));
     const routers: Declaration[] = [...traefikRouters(traefik, container), ...sites];
     const middlewares = traefik.below("http.middlewares").sections();
     const lacksSite = !site.isEmpty && sites.length === 0 && "its dgate labels need dgate.site";
     if (lacksSite) for (const router of routers) router.problem = lacksSite;
+    const needsEnable = all.below("traefik").entries.some(([key]) => key.toLowerCase() !== "docker.network");
     const problems = [
         lacksSite,
-        enable === undefined && !all.below("traefik").isEmpty && "its traefik labels need traefik.enable=true",
+        enable === undefined && needsEnable && "its traefik labels need traefik.enable=true",
         (traefik.enables("tcp") || traefik.enables("udp")) && "TCP and UDP routers are not supported",
         isTrue(enable) && routers.length + middlewares.size === 0 && "it has no label traefik.http.routers.NAME.rule",
     ];

@@ -25,6 +25,10 @@ function isLoopback(address: string): boolean {
     return address.startsWith("127.") || address === "::1";
 }
 
+function hasDns({ name }: { name: string }): boolean {
+    return !WITHOUT_DNS.includes(name) && DNS_LABEL.test(name);
+}
+
 export class Network {
     /** Absent if the gateway runs on the host, or in its network. */
     readonly #gateway?: Container;
@@ -68,12 +72,13 @@ export class Network {
             shared.length > 0,
             `it shares no network with the gateway${own ? `, which is in ${own.map(({ name }) => name).join(", ")}` : ""}`,
         );
-        const { name, address } = named ?? shared[0];
+        const { name, address } = named ?? shared.find(hasDns) ?? shared[0];
         if (own === undefined || WITHOUT_DNS.includes(name)) return address;
         // Another container may get the address while the provider is down. None gets the ID.
+        // The final dot excludes search domains, and stale answers (src/io/resolver.h).
         const alias = id.slice(0, 12);
-        if (shared.length === 1 && /\D/.test(alias)) return alias;
-        return DNS_LABEL.test(name) ? `${alias}.${name}` : address;
+        if (shared.length === 1 && /\D/.test(alias)) return `${alias}.`;
+        return DNS_LABEL.test(name) ? `${alias}.${name}.` : address;
     }
 
     urlOf(container: Container, target: Target, preferredNetwork?: string): string {

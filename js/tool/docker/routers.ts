@@ -184,7 +184,7 @@ function traefikDraft(declared: Declared, scope: Scope): Draft {
     };
 }
 
-function siteDraft({ name: address, options }: Declared, name: string, scope: Scope): Draft {
+function siteDraft({ name: address, options, network }: Declared, name: string, scope: Scope): Draft {
     const { host, port } = readAddress(address);
     const site = scope.sites.get([name, address, options.entries], () => attempt(() => readSite(name, address, options)));
     const isValid = !(site instanceof Untranslatable);
@@ -207,7 +207,7 @@ function siteDraft({ name: address, options }: Declared, name: string, scope: Sc
     return {
         claim: { site: host, priority, ports, isGuarded: !isValid || site.routes[0].guards === true, acme: port.isTls },
         behaviors: ports.map(() => behavior),
-        target: { scheme: "http", port: options.get("port") },
+        target: { scheme: "http", port: options.get("port"), network },
         fields: isValid ? site.services[0] : undefined,
     };
 }
