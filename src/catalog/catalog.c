@@ -244,8 +244,10 @@ static void detach_route(struct ns_entry *s, struct catalog_route *r)
 {
     ilist_remove(&r->node);
     catalog_eviction_remove(r);
-    if (r->refs > 1)
-        (void)catalog_identity_exposed(r); /* for the requests that still hold it */
+    if (r->refs > 1) { /* for the requests that still hold it */
+        (void)catalog_identity_dropped(r);
+        (void)catalog_identity_exposed(r);
+    }
     r->identity.of_namespace = NULL;
     catalog_route_detach(r, &s->services, &s->modules);
 }

@@ -227,8 +227,11 @@ static __attribute__((noinline)) json_t *find_exposed(const struct catalog_route
 
 json_t *catalog_identity_exposed(struct catalog_route *r)
 {
+    const struct catalog_identity *x = r->identity.of_namespace;
+    if (x != NULL && x->by_name == NULL)
+        return NULL;
     (void)catalog_identity_dropped(r);
-    if (r->identity.exposed == NULL && r->identity.of_namespace != NULL)
+    if (r->identity.exposed == NULL && x != NULL)
         r->identity.exposed = find_exposed(r);
     return json_is_object(r->identity.exposed) ? r->identity.exposed : NULL;
 }

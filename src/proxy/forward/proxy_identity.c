@@ -131,11 +131,11 @@ static bool has_any(const struct http_headers *list, json_t *names)
     return false;
 }
 
-bool proxy_identity_filter_fetches(const struct proxy_request *r,
-                                   const struct http_headers *received, struct script_run *run)
+static __attribute__((noinline)) bool add_filter(const struct proxy_request *r, json_t *exposed,
+                                                 const struct http_headers *received,
+                                                 struct script_run *run)
 {
-    json_t *exposed = catalog_identity_exposed(r->route);
-    if (exposed == NULL || !has_any(received, catalog_identity_names(exposed)))
+    if (!has_any(received, catalog_identity_names(exposed)))
         return true;
     struct filter *f = mem_alloc(sizeof(*f));
     f->base = (struct script_fetch_filter){filter_apply, filter_destroy};
@@ -143,4 +143,11 @@ bool proxy_identity_filter_fetches(const struct proxy_request *r,
     arena_init(&f->arena, r->proxy->options.module_memory);
     script_run_set_fetch_filter(run, &f->base);
     return http_head_copy(&f->arena, &(struct http_head){.headers = *received}, &f->received);
+}
+
+bool proxy_identity_filter_fetches(const struct proxy_request *r,
+                                   const struct http_headers *received, struct script_run *run)
+{
+    json_t *exposed = catalog_identity_exposed(r->route);
+    return exposed == NULL || add_filter(r, exposed, received, run);
 }
