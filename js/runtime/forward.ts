@@ -47,6 +47,12 @@ function forwardHeaders(handle: number, headers: Headers): void {
     });
 }
 
+export function servicePath(path: string, stripped: string): string {
+    const rest = path.slice(stripped.length);
+    if (stripped === "" || !path.startsWith(stripped) || (rest !== "" && !rest.startsWith("/"))) return path;
+    return rest || "/";
+}
+
 function writeBody(handle: number, body: Bytes): void {
     if (body !== "" || host.number(handle, Num.ContentLength) !== 0) host.bodyWrite(handle, Side.Request, body);
 }

@@ -54,6 +54,7 @@ export const enum Resource {
     Route,
     Service,
     Namespace,
+    Endpoints,
 }
 
 export const enum Level {

@@ -43,6 +43,7 @@ export interface Placement {
     readonly module: number;
     readonly lastModifier: number; // the requestModifiers up to this module run before it
     readonly precedesHandler: boolean; // a later module has a requestHandler or is a program
+    readonly precedesGuard: boolean;
     readonly ownsFolder: boolean; // it is a Worker, and reaches the route's folder only through its assets
     readonly isAlwaysProxied: boolean; // each request that reaches it has a service
 }
@@ -205,8 +206,9 @@ function inRequestPhase({ name: module, options, isGuard }: Loaded, fetch: AnyFu
 }
 
 // An application may call other routes of its host, so only a fetch of its own request stays in the route.
-function fetchFromHandler({ handle, received, receiver }: RequestState, call: Call): Promise<Response> | undefined {
+function fetchFromHandler({ handle, received, receiver, isTracked }: RequestState, call: Call): Promise<Response> | undefined {
     if (received === undefined || receiver === undefined || isLate()) return undefined;
+    if (call.owner !== handle && (!isTracked || currentRequest().isTopLevel)) return undefined; // it may be for another request
     const isOwn = receiver.precedesHandler ? originOf(call.url) === originOf(received.url) : call.method === received.method && call.url === received.url;
     if (isOwn && receiver.ownsFolder) throw new TypeError("the Worker fetches its own request, but its route has no upstream");
     return isOwn ? fetchRest(handle, saveRest(handle, receiver, Parent.Handles, host.number(handle, Num.StrippedLength)), call) : undefined;
@@ -237,9 +239,10 @@ export function lastModifierOf(all: readonly Loaded[], hasService: boolean, stag
 export function programHandlers(program: Loaded, all: readonly Loaded[], hasService: boolean, isOfNamespace: boolean): Map<Kind, Handler> {
     const { module, name, options, assets } = program;
     const precedesHandler = all.some((e) => e.module > module && (e.fetch !== undefined || hasHandler(e)));
+    const precedesGuard = all.some((e) => e.module > module && e.isGuard);
     const followsHandler = all.some((e) => e.module <= module && hasHandler(e)); // which may reject requests
     const precedesAll = isOfNamespace || program.isGuard;
-    const placement = { module, lastModifier: Math.max(module, lastModifierOf(all, hasService, program.stage)), precedesHandler, ownsFolder: assets !== undefined, isAlwaysProxied: hasService && !precedesAll };
+    const placement = { module, lastModifier: Math.max(module, lastModifierOf(all, hasService, program.stage)), precedesHandler, precedesGuard, ownsFolder: assets !== undefined, isAlwaysProxied: hasService && !precedesAll };
     const fetch = assets?.place(program.fetch as AnyFunction, placement) ?? (program.fetch as AnyFunction);
     fetchHook.service = TO_ROUTE;
     if (hasService || precedesAll || (precedesHandler && !followsHandler)) return new Map(inRequestPhase(program, fetch, placement));

@@ -3,22 +3,30 @@
 // RequestState.passages lists those of a request.
 
 import { isThenable, settled } from "./budget";
-import type { Call } from "./builtins/http";
+import { send, type Call } from "./builtins/http";
 import { fetchRest, Parent, saveRest } from "./continuation";
 import { currentContext, currentRequest, servedRequest, switchContext } from "./current";
 import type { AnyFunction } from "./exports";
-import { forward, originOf } from "./forward";
-import { host, Num } from "./host";
+import { forward, originOf, servicePath } from "./forward";
+import { host, Num, Resource, Text } from "./host";
 import type { Placement } from "./program_handlers";
 import { responseOf } from "./received";
 import { ClientSignal, endedError, isLate, keepUntilSettled, lateResult, snapshotRequest } from "./request_end";
 import { Upstream } from "./upstream";
 import { hasReadHeaders, type Request } from "./web/request";
 import type { Response } from "./web/response";
+import { partOf } from "./web/url_parts";
 
 interface PendingFetch {
     resolve(response: Response): void;
     reject(reason: unknown): void;
+}
+
+// What an ordinary fetch of the service needs.
+interface Endpoints {
+    readonly urls: string[];
+    readonly stripped: string; // the path prefix
+    next: number; // round-robin index
 }
 
 type Outcome = { value: unknown } | { error: unknown };
@@ -38,6 +46,7 @@ export class ServiceCall {
     #outcome: Outcome | undefined; // the program's result
     #wake: (() => void) | undefined; // resumes the handler that awaits the program
     #position: number | undefined; // of its continuations, once the host has saved it
+    #endpoints: Endpoints | undefined;
 
     constructor(
         handle: number,
@@ -166,7 +175,7 @@ export class ServiceCall {
     }
 
     // Top-level code, and code without instrumented "await", may run for another request, whose
-    // fetch must not replace this request. Only a fetch made from this request's own Request is
+    // fetch must not act as this request. Only a fetch made from this request's own Request is
     // known to belong to it.
     #isOwn(call: Call): boolean {
         if (call.owner === this.#handle) return true;
@@ -180,8 +189,9 @@ export class ServiceCall {
 
     fetch(call: Call): Promise<Response> | undefined {
         if (originOf(call.url) !== originOf(this.request.url)) return undefined;
+        if (!this.#isOwn(call)) return this.#fetchSeparately(call);
         const isHead = call.method === "HEAD";
-        if (!this.#canForward || isHead !== (this.#method === "HEAD") || !this.#isOwn(call)) return this.#continue(call);
+        if (!this.#canForward || isHead !== (this.#method === "HEAD")) return this.#continue(call);
         if (this.#state.abortReason !== undefined) throw this.#state.abortReason;
         this.#isForwarded = true;
         void this.request.url; // cache the original URL and headers before they change
@@ -208,6 +218,26 @@ export class ServiceCall {
     snapshot(): void {
         snapshotRequest(this.request);
         this.#save();
+        if (this.isProxied) this.#loadEndpoints();
+    }
+
+    #loadEndpoints(): Endpoints {
+        return (this.#endpoints ??= {
+            urls: JSON.parse(host.resource(this.#handle, Resource.Endpoints)) as string[],
+            stripped: host.text(this.#handle, Text.RawPath).slice(0, this.#strippedLength),
+            next: 0,
+        });
+    }
+
+    // A continuation would have this request's caller. This fetch has none, and skips the rest of the route.
+    #fetchSeparately(call: Call): Promise<Response> | undefined {
+        if (this.#placement.precedesGuard) throw new TypeError("top-level code cannot fetch a route with a later guard: call fetch() from the request's own code");
+        if (!this.isProxied) return undefined;
+        const endpoints = this.#loadEndpoints();
+        const url = endpoints.urls[endpoints.next++ % endpoints.urls.length];
+        if (url === undefined) throw new TypeError("fetch failed: service discovery has found no endpoint");
+        const base = url.replace(/^(?!\w+:\/)/, "http://").replace(/\/$/, "");
+        return send({ ...call, url: base + servicePath(partOf(call.url, "pathname"), endpoints.stripped) + partOf(call.url, "search") });
     }
 
     #continue(call: Call): Promise<Response> {

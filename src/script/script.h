@@ -437,11 +437,13 @@ struct script_exchange {
 
     const struct model_route *route;
     const struct model_service *service; /* NULL: none */
-    bool has_held_response;              /* respond or redirect takes the place of the service */
-    uint32_t default_timeout_ms;         /* replaces the server's upstream timeouts; 0: not set */
-    uint32_t first_event_timeout_ms;     /* of an attempt, up to its first watched event; 0: none */
-    bool fails_fast;                     /* as if the service had failFast */
-    const char *error_code;              /* of the failure that errorHandler gets */
+    const struct str *endpoint_urls;     /* the service's endpoints: see upstream/endpoint_set.h */
+    size_t endpoint_count;
+    bool has_held_response;          /* respond or redirect takes the place of the service */
+    uint32_t default_timeout_ms;     /* replaces the server's upstream timeouts; 0: not set */
+    uint32_t first_event_timeout_ms; /* of an attempt, up to its first watched event; 0: none */
+    bool fails_fast;                 /* as if the service had failFast */
+    const char *error_code;          /* of the failure that errorHandler gets */
 
     /* The upstream response, available while a responseModifier runs. */
     bool has_upstream;

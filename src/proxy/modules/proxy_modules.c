@@ -32,6 +32,7 @@
 #include "proxy/observe/proxy_trace.h"
 #include "proxy/proxy_error.h"
 #include "script/script_log_fields.h"
+#include "upstream/endpoint_set.h"
 
 static const struct str no_detail;
 
@@ -88,7 +89,11 @@ static bool expose_upgrade(struct proxy_request *r)
 
 void proxy_modules_show_service(struct proxy_request *r)
 {
-    r->modules->x.service = r->service_model;
+    struct script_exchange *x = &r->modules->x;
+    const struct catalog_service *s = r->service;
+    x->service = r->service_model;
+    x->endpoint_urls = s != NULL ? s->endpoints->urls : NULL;
+    x->endpoint_count = s != NULL && !s->is_pending ? s->endpoints->preferred : 0;
 }
 
 void proxy_modules_reset_exchange(struct proxy_request *r)

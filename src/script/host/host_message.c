@@ -356,6 +356,9 @@ static JSValueRef resource(JSContextRef ctx, JSObjectRef function, JSObjectRef t
     case HOST_MESSAGE_SERVICE:
         fits = resource_json_service(&b, r->x->service, r->x->route->ns);
         break;
+    case HOST_MESSAGE_ENDPOINTS:
+        fits = resource_json_endpoints(&b, r->x->endpoint_urls, r->x->endpoint_count);
+        break;
     default:
         fits = resource_json_namespace(&b, r->x->route->ns);
         break;

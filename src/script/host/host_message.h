@@ -52,6 +52,7 @@ enum host_message_resource {
     HOST_MESSAGE_ROUTE,
     HOST_MESSAGE_SERVICE,
     HOST_MESSAGE_NAMESPACE,
+    HOST_MESSAGE_ENDPOINTS,
 };
 
 #endif
