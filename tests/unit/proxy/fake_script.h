@@ -288,6 +288,12 @@ struct script_run *script_run_create(struct script_program *p, struct script_exc
     return r;
 }
 
+void script_run_set_fetch_filter(struct script_run *r, struct script_fetch_filter *f)
+{
+    (void)r;
+    f->destroy(f);
+}
+
 static inline void fake_script_complete(struct script_run *r)
 {
     struct script_outcome outcome = {.status = SCRIPT_OK, .limit = SCRIPT_LIMIT_COUNT};
