@@ -22,7 +22,7 @@ interface PendingFetch {
     reject(reason: unknown): void;
 }
 
-// What an ordinary fetch of the service needs.
+// The service's endpoints, for a fetch that bypasses the route.
 interface Endpoints {
     readonly urls: string[];
     readonly stripped: string; // the path prefix

@@ -126,8 +126,7 @@ static bool check_upstream(struct gap_check *c, json_t *namespaces)
         for (void *it = json_object_iter(headers); it != NULL;
              it = json_object_iter_next(headers, it)) {
             const struct str name = str_of(json_object_iter_key(it));
-            if (!json_text_has_name(own, name) && !identity_headers_is_dropped(c->settings, name) &&
-                !identity_headers_has_tag(c->route, IDENTITY_HEADERS_CLAIM, name)) {
+            if (!json_text_has_name(own, name) && !identity_headers_is_dropped(c->settings, name)) {
                 return gap_check_found_identity(c, name.p, json_object_iter_key(ns),
                                                 json_string_value(json_object_iter_value(it)));
             }

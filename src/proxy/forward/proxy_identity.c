@@ -141,8 +141,10 @@ static __attribute__((noinline)) bool add_filter(const struct proxy_request *r, 
     f->base = (struct script_fetch_filter){filter_apply, filter_destroy};
     f->exposed = json_incref(exposed);
     arena_init(&f->arena, r->proxy->options.module_memory);
+    const bool ok =
+        http_head_copy(&f->arena, &(struct http_head){.headers = *received}, &f->received);
     script_run_set_fetch_filter(run, &f->base);
-    return http_head_copy(&f->arena, &(struct http_head){.headers = *received}, &f->received);
+    return ok;
 }
 
 bool proxy_identity_filter_fetches(const struct proxy_request *r,
