@@ -6,6 +6,7 @@ import type { Link } from "./chain";
 import { Kind } from "./exports";
 import { host, Redirect } from "./host";
 import type { Placement } from "./program_handlers";
+import { hasReadHeaders, type Request } from "./web/request";
 import type { Response } from "./web/response";
 
 // What the parent request runs itself, besides the functions before the program.
@@ -19,6 +20,7 @@ export const enum Parent {
 const lastModifierAt = (position: number): number => position >> 16;
 const moduleAt = (position: number): number => (position & 0xffff) >> 2;
 const parentAt = (position: number): Parent => position & 3;
+const ANONYMOUS = 1 << 30; // SCRIPT_POSITION_ANONYMOUS
 
 // Saves the request's state for fetchRest(), and returns the position.
 export function saveRest(handle: number, placement: Placement, parent: Parent, strippedLength: number): number {
@@ -29,6 +31,15 @@ export function saveRest(handle: number, placement: Placement, parent: Parent, s
 
 export function fetchRest(handle: number, position: number, call: Call): Promise<Response> {
     return send({ ...call, redirect: call.redirect === Redirect.Error ? Redirect.Error : Redirect.Manual, routeOf: handle, position });
+}
+
+// Makes a fetch after the first. A shared queue or cache may make it for another request, so it has
+// the client's identity only if it is made from the client's Request.
+export function fetchFurther(handle: number, position: number, call: Call, request: Request, placement: Placement): Promise<Response> {
+    if (call.owner === handle || (hasReadHeaders(request) && call.givenHeaders === request.headers)) return fetchRest(handle, position, call);
+    if (placement.needsCaller && host.caller(handle) !== "")
+        throw new TypeError("a further fetch() of a URL has no caller, which a later guard, llm or mcp needs: pass the client's request, as in fetch(url, request)");
+    return fetchRest(handle, position | ANONYMOUS, call);
 }
 
 // Returns true if a continuation calls that function of a module: each that its parent does not call.

@@ -10,7 +10,7 @@ import type { Call } from "./builtins/http";
 import type { Called } from "./chain";
 import { logLine } from "./console";
 import { Context } from "./context";
-import { fetchRest, Parent, saveRest } from "./continuation";
+import { fetchFurther, fetchRest, Parent, saveRest } from "./continuation";
 import { currentRequest, requireOwner, servedRequest, type RequestState } from "./current";
 import { makeEnvironment } from "./environment";
 import { describeAll } from "./error_report";
@@ -44,6 +44,7 @@ export interface Placement {
     readonly lastModifier: number; // the requestModifiers up to this module run before it
     readonly precedesHandler: boolean; // a later module has a requestHandler or is a program
     readonly precedesGuard: boolean;
+    readonly needsCaller: boolean; // a guard, llm or mcp follows
     readonly ownsFolder: boolean; // it is a Worker, and reaches the route's folder only through its assets
     readonly isAlwaysProxied: boolean; // each request that reaches it has a service
 }
@@ -110,6 +111,9 @@ class ExecutionContext {
     }
 }
 
+// The requests that a program in the handler phase has passed on, or responded to.
+const used = new WeakSet<Request>();
+
 function inHandlerPhase(module: string, fetch: AnyFunction, options: object | undefined, placement: Placement): Handler {
     return (context) => {
         const handle = Context.handleOf(context);
@@ -118,6 +122,10 @@ function inHandlerPhase(module: string, fetch: AnyFunction, options: object | un
         state.receiver = placement;
         const ctx = new ExecutionContext(handle, module, options, request);
         const value = fetch(request, makeEnvironment(), ctx);
+        if (placement.precedesHandler) {
+            const markUsed = (): void => void used.add(request);
+            settled(Promise.resolve(value), markUsed, markUsed);
+        }
         return isThenable(value) ? value : requireResponse(value); // the chain checks what a promise resolves to
     };
 }
@@ -211,7 +219,11 @@ function fetchFromHandler({ handle, received, receiver, isTracked }: RequestStat
     if (call.owner !== handle && (!isTracked || currentRequest().isTopLevel)) return undefined; // it may be for another request
     const isOwn = receiver.precedesHandler ? originOf(call.url) === originOf(received.url) : call.method === received.method && call.url === received.url;
     if (isOwn && receiver.ownsFolder) throw new TypeError("the Worker fetches its own request, but its route has no upstream");
-    return isOwn ? fetchRest(handle, saveRest(handle, receiver, Parent.Handles, host.number(handle, Num.StrippedLength)), call) : undefined;
+    if (!isOwn) return undefined;
+    const position = saveRest(handle, receiver, Parent.Handles, host.number(handle, Num.StrippedLength));
+    if (used.has(received)) return fetchFurther(handle, position, call, received, receiver);
+    used.add(received);
+    return fetchRest(handle, position, call);
 }
 
 const TO_ROUTE: ToService = {
@@ -226,13 +238,14 @@ const TO_ROUTE: ToService = {
     },
 };
 
+const isLlmOrMcp = (e: Loaded): boolean => /^policies\.(llm|mcp)$/.test(e.name);
 export const hasModifier = (e: Loaded): boolean => e.functions.has("requestModifier") || (e.isGuard && e.functions.has(GUARD_HANDLER));
 export const hasHandler = (e: Loaded): boolean => e.functions.has("requestHandler");
 
 // Without a service, a program follows every requestModifier of its stage, which may guard the program's own
 // responses. Those of llm and mcp are responders. Returns the last such module, or 0.
 export function lastModifierOf(all: readonly Loaded[], hasService: boolean, stage: number): number {
-    return hasService ? 0 : (all.findLast((e) => e.stage === stage && hasModifier(e) && !/^policies\.(llm|mcp)$/.test(e.name))?.module ?? 0);
+    return hasService ? 0 : (all.findLast((e) => e.stage === stage && hasModifier(e) && !isLlmOrMcp(e))?.module ?? 0);
 }
 
 // Returns the handlers that DGate calls for a program, which is one of all.
@@ -240,9 +253,10 @@ export function programHandlers(program: Loaded, all: readonly Loaded[], hasServ
     const { module, name, options, assets } = program;
     const precedesHandler = all.some((e) => e.module > module && (e.fetch !== undefined || hasHandler(e)));
     const precedesGuard = all.some((e) => e.module > module && e.isGuard);
+    const needsCaller = precedesGuard || all.some((e) => e.module > module && isLlmOrMcp(e));
     const followsHandler = all.some((e) => e.module <= module && hasHandler(e)); // which may reject requests
     const precedesAll = isOfNamespace || program.isGuard;
-    const placement = { module, lastModifier: Math.max(module, lastModifierOf(all, hasService, program.stage)), precedesHandler, precedesGuard, ownsFolder: assets !== undefined, isAlwaysProxied: hasService && !precedesAll };
+    const placement = { module, lastModifier: Math.max(module, lastModifierOf(all, hasService, program.stage)), precedesHandler, precedesGuard, needsCaller, ownsFolder: assets !== undefined, isAlwaysProxied: hasService && !precedesAll };
     const fetch = assets?.place(program.fetch as AnyFunction, placement) ?? (program.fetch as AnyFunction);
     fetchHook.service = TO_ROUTE;
     if (hasService || precedesAll || (precedesHandler && !followsHandler)) return new Map(inRequestPhase(program, fetch, placement));

@@ -4,7 +4,7 @@
 
 import { isThenable, settled } from "./budget";
 import { send, type Call } from "./builtins/http";
-import { fetchRest, Parent, saveRest } from "./continuation";
+import { fetchFurther, fetchRest, Parent, saveRest } from "./continuation";
 import { currentContext, currentRequest, servedRequest, switchContext } from "./current";
 import type { AnyFunction } from "./exports";
 import { forward, originOf, servicePath } from "./forward";
@@ -229,7 +229,7 @@ export class ServiceCall {
         });
     }
 
-    // A continuation would have this request's caller. This fetch has none, and skips the rest of the route.
+    // This fetch may be for a request of another route, so it skips the rest of this one.
     #fetchSeparately(call: Call): Promise<Response> | undefined {
         if (this.#placement.precedesGuard) throw new TypeError("top-level code cannot fetch a route with a later guard: call fetch() from the request's own code");
         if (!this.isProxied) return undefined;
@@ -242,7 +242,8 @@ export class ServiceCall {
 
     #continue(call: Call): Promise<Response> {
         if (isLate()) return lateResult();
+        const isFirst = !this.isProxied && !this.#isForwarded && this.#outcome === undefined;
         if (!this.isProxied) this.#isForwarded = true;
-        return fetchRest(this.#handle, this.#save(), call);
+        return isFirst ? fetchRest(this.#handle, this.#save(), call) : fetchFurther(this.#handle, this.#save(), call, this.request, this.#placement);
     }
 }

@@ -348,7 +348,10 @@ struct proxy_request {
     bool is_observed; /* a trace session may want it: see diagnose/request_trace.h */
     bool timer_fired;
     bool is_continuation; /* a subrequest for the rest of a route: see module_continuation.h */
-    bool released;        /* all resources outside the arena are released */
+    /* A continuation that lacks its parent's identity. Policies add no credential: without a user
+     * beside it, the upstream might grant the gateway's own rights. */
+    bool withholds_credentials;
+    bool released;                    /* all resources outside the arena are released */
     struct proxy_limit_state *limits; /* in the arena; NULL: none */
     uint64_t began_ms;
     struct proxy_timer *timer;

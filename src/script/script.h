@@ -281,10 +281,13 @@ enum { SCRIPT_STATE_RESULT_MAX = 8 * 1024 * 1024 };
 
 enum script_side { SCRIPT_REQUEST_BODY, SCRIPT_UPSTREAM_BODY, SCRIPT_SIDE_COUNT };
 
+/* Added to a saved position, it selects the anonymous copy of that continuation. */
+enum { SCRIPT_POSITION_ANONYMOUS = 1 << 30 };
+
 /* Where a program's fetch() continues its route (proxy/modules/module_continuation.h). */
 struct script_continuation {
     uint32_t position; /* in the chain, as js/runtime/continuation.ts encodes it; never 0 */
-    double handle;     /* of the program's run */
+    double handle;     /* of the run whose values it inherits; 0: none */
     size_t stripped;   /* script_exchange.stripped, as the program got it */
     bool has_handler;  /* a requestHandler is left to run */
 };

@@ -63,11 +63,16 @@ bool headers_config_owns(const struct headers_config *h, struct str name)
     return found;
 }
 
-bool headers_config_apply(const struct headers_config *h, policy_template_fn find, const void *user,
-                          struct arena *a, struct http_headers *fields)
+void headers_config_remove(const struct headers_config *h, struct http_headers *fields)
 {
     for (size_t i = 0; i < h->removed.n; i++)
         header_names_remove(fields, h->removed.v[i]);
+}
+
+bool headers_config_apply(const struct headers_config *h, policy_template_fn find, const void *user,
+                          struct arena *a, struct http_headers *fields)
+{
+    headers_config_remove(h, fields);
     for (size_t i = 0; i < h->n; i++) {
         struct str value;
         if (!policy_template_expand(&h->v[i].value, find, user, a, &value))

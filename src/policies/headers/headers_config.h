@@ -23,4 +23,7 @@ bool headers_config_apply(const struct headers_config *h, policy_template_fn fin
                           struct arena *a, struct http_headers *fields)
     __attribute__((warn_unused_result));
 
+/* Only removes: the headers of "remove" and "set". */
+void headers_config_remove(const struct headers_config *h, struct http_headers *fields);
+
 #endif

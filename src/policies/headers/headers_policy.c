@@ -69,6 +69,10 @@ static bool apply_row(const struct proxy_request *r, const struct row *row, enum
                       struct http_headers *fields)
 {
     const struct headers_config *h = row->changes[d];
+    if (h != NULL && d == REQUEST && r->withholds_credentials) {
+        headers_config_remove(h, fields); /* any value may be a credential */
+        return true;
+    }
     return h == NULL ||
            (headers_config_apply(h, request_variable_find, r, &r->down->arena, fields) &&
             (d == REQUEST || row->by_status == NULL ||

@@ -34,6 +34,7 @@ struct module_continuation {
     struct proxy_held held; /* status 0: none */
     uint8_t backend;
     bool client_cert_verified;
+    bool withholds_credentials;
 };
 
 /* --- the parent --- */
@@ -109,6 +110,33 @@ struct module_continuation *module_continuation_save(const struct proxy_request 
     c->default_timeout_ms = x->default_timeout_ms;
     c->backend = r->backend;
     c->client_cert_verified = r->client_cert_verified;
+    c->withholds_credentials = r->withholds_credentials;
+    return c;
+}
+
+struct module_continuation *module_continuation_anonymous(const struct module_continuation *from,
+                                                          struct arena *a)
+{
+    struct module_continuation *c = arena_alloc(a, sizeof(*c));
+    if (c == NULL)
+        return NULL;
+    *c = *from;
+    c->gateway_headers = c->private_headers = (struct http_headers){0};
+    for (uint32_t i = 0; i < from->gateway_headers.n; i++) {
+        const struct http_header *f = &from->gateway_headers.v[i];
+        /* Another one, such as X-Forwarded-User, may name the caller. */
+        if (f->id != HTTP_HEADER_OTHER && !http_head_add(&c->gateway_headers, a, f->name, f->value))
+            return NULL;
+    }
+    c->withholds_credentials |= c->caller != NULL || c->client_cert_verified;
+    c->caller = NULL;
+    c->client_cert_verified = false;
+    c->removed_authorization = (struct str){0};
+    c->at.handle = 0;
+    c->route = catalog_route_ref(from->route);
+    c->program = script_program_ref(from->program);
+    c->policy = policy_ref(from->policy);
+    c->quotas = script_quotas_ref(from->quotas);
     return c;
 }
 
@@ -167,6 +195,9 @@ static bool adopt(struct proxy_request *r, const struct module_continuation *c)
     r->param_count = c->param_count;
     r->removed_authorization = c->removed_authorization;
     r->client_cert_verified = c->client_cert_verified;
+    r->withholds_credentials = c->withholds_credentials;
+    if (!c->client_cert_verified)
+        r->down->client_ca = NULL; /* or its own subrequests would have the certificate */
     r->modules = arena_alloc(a, sizeof(*r->modules));
     if (r->modules == NULL)
         return false;

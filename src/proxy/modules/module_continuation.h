@@ -13,6 +13,11 @@ struct module_continuation;
 struct module_continuation *module_continuation_save(const struct proxy_request *r, struct arena *a,
                                                      const struct script_continuation *at);
 
+/* Returns a copy without the client's identity and the values of earlier modules, for a fetch that
+ * may serve another request. from must outlive it. Returns NULL at the arena's limit. */
+struct module_continuation *module_continuation_anonymous(const struct module_continuation *from,
+                                                          struct arena *a);
+
 /* Releases the references. */
 void module_continuation_release(struct module_continuation *c);
 

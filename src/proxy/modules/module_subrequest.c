@@ -287,29 +287,39 @@ static bool describe(struct script_routes *routes, struct str name, struct buf *
                          : buf_add(out, STR("null"));
 }
 
+/* Takes saved, which may be NULL. Returns NULL at the arena's limit. */
+static struct rest *add_rest(struct parent *p, struct module_continuation *saved, uint32_t position)
+{
+    static const struct http_client_impl impl = {.open = open_rest, .stats = get_stats};
+    if (saved == NULL)
+        return NULL;
+    struct rest *rest = arena_alloc(&p->arena, sizeof(*rest));
+    if (rest == NULL) {
+        module_continuation_release(saved);
+        return NULL;
+    }
+    *rest = (struct rest){
+        .client.impl = &impl, .parent = p, .saved = saved, .position = position, .next = p->rests};
+    p->rests = rest;
+    return rest;
+}
+
 static void save_rest(struct script_routes *routes, void *request,
                       const struct script_continuation *at)
 {
-    static const struct http_client_impl impl = {.open = open_rest, .stats = get_stats};
     struct parent *p = container_of(routes, struct parent, routes);
-    struct rest *rest = arena_alloc(&p->arena, sizeof(*rest));
-    struct module_continuation *saved =
-        rest != NULL ? module_continuation_save(request, &p->arena, at) : NULL;
-    if (saved == NULL)
-        return;
-    *rest = (struct rest){.client.impl = &impl,
-                          .parent = p,
-                          .saved = saved,
-                          .position = at->position,
-                          .next = p->rests};
-    p->rests = rest;
+    (void)add_rest(p, module_continuation_save(request, &p->arena, at), at->position);
 }
 
 static struct http_client *find_rest(struct script_routes *routes, uint32_t position)
 {
-    struct rest *rest = container_of(routes, struct parent, routes)->rests;
-    while (rest != NULL && rest->position != position)
+    struct parent *p = container_of(routes, struct parent, routes);
+    struct rest *rest = p->rests;
+    while (rest != NULL && rest->position != position &&
+           (rest->position | SCRIPT_POSITION_ANONYMOUS) != position)
         rest = rest->next;
+    if (rest != NULL && rest->position != position)
+        rest = add_rest(p, module_continuation_anonymous(rest->saved, &p->arena), position);
     return rest != NULL ? &rest->client : NULL;
 }
 

@@ -1,0 +1,134 @@
+// Only the client's Request carries its identity past a program's first fetch().
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { request, tlsPortOf, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { TestCa } from '../lib/certificates.mjs';
+
+const SOURCES = {
+    login: 'export const authenticate = (ctx) => ({ id: ctx.request().headers.get("Who") || "ada", issuer: "test" });',
+    earlier: `export function requestModifier(ctx) {
+        ctx.set("user", "ada");
+        ctx.request().setPrivateHeader("X-Private", "ada");
+        ctx.request().headers.set("X-Forwarded-User", "ada");
+    }`,
+    later: 'export const requestModifier = (ctx) => void ctx.request().headers.set("X-Later", [ctx.caller()?.name, ctx.get("user")].join());',
+    members: 'export const requestModifier = (ctx) => (ctx.caller() ? undefined : new Response("members only", { status: 403 }));',
+    sign: 'export const upstreamModifier = (ctx, request) => request.headers.set("X-Signed", "yes");',
+    silent: 'export const requestHandler = () => {};',
+    name: 'export const requestHandler = (ctx) => new Response(String(ctx.caller()?.name));',
+    retry: 'export default { fetch: (request) => fetch(request).then(() => fetch(request)) };',
+    relay: 'export default { fetch: (request, env, ctx) => ctx.fetchRoute("/plain") };',
+    twice: `const FORMS = {
+            bare: (request) => fetch(request.url),
+            built: (request) => fetch(new Request(request.url, { headers: { "X-User": "forged" } })),
+            request: (request) => fetch(request),
+            clone: (request) => fetch(request.clone()),
+            options: (request) => fetch(request.url, request),
+            headers: (request) => fetch(request.url, { headers: request.headers }),
+        };
+        export default { async fetch(request) {
+            const first = await (await fetch(request.url)).text();
+            const second = FORMS[new URL(request.url).search.slice(1)](request);
+            return Response.json([first, await second.then((response) => response.text(), (error) => error.message)]);
+        } };`,
+    // Like p-queue, Ada's request calls Bob's task when its own has ended.
+    queue: `const { promise: next, resolve: add } = Promise.withResolvers();
+        export default { async fetch(request, env, ctx) {
+            const { url } = request;
+            const task = () => fetch(url).then((response) => response.text());
+            if (ctx.caller().name === "bob") return new Response(await new Promise((done) => add(() => task().then(done, (error) => done(error.message)))));
+            ctx.waitUntil(next.then((run) => run()));
+            return new Response(url.endsWith("?cached") ? "ada" : await task());
+        } };`,
+};
+const auth = { module: { name: 'login' } };
+const headers = { request: { set: { 'X-User': '{caller}', 'X-Key': 'key' }, secrets: [{ name: 'X-Secret', secret: 'token' }] } };
+const credentials = { headers, upstreamModifier: { name: 'sign' }, rewrite: { path: '/v2' } };
+
+function echo({ url, headers }, response) {
+    const names = ['user', 'private', 'forwarded-user', 'later', 'key', 'secret', 'signed', 'forwarded-for'];
+    response.end(JSON.stringify({ url, certificate: headers['client-cert'], ...Object.fromEntries(names.map((name) => [name, headers[`x-${name}`]])) }));
+}
+
+const withRoutes = (routes, use, more = () => ({})) => withUpstream(echo, (url) => withGateway({
+    workers: 1,
+    modules: Object.entries(SOURCES).map(([name, payloadRaw]) => ({ name, payloadRaw })),
+    services: [{ name: 'app', urls: [url] }],
+    secrets: [{ name: 'token', data: 'secret' }],
+    routes: Object.entries(routes).map(([name, fields]) => ({ name, paths: [`/${name}`], ...fields })),
+    ...more(url),
+}, use));
+
+const ANONYMOUS = { url: '/v2', later: ',', 'forwarded-for': '127.0.0.1' };
+const CREDENTIALS = { key: 'key', secret: 'secret', signed: 'yes' };
+const ADA = { ...ANONYMOUS, ...CREDENTIALS, user: 'ada', private: 'ada', 'forwarded-user': 'ada', later: 'ada,ada' };
+const parsed = ({ json }) => json.map((text) => JSON.parse(text));
+
+test('a bare URL has neither the identity nor the credentials that go with it', () => withRoutes({
+    closed: { service: 'app', modules: ['earlier', 'twice', 'later'], policies: { auth, ...credentials } },
+    nested: { service: 'app', modules: ['earlier', 'twice', 'retry', 'later'], policies: { auth, ...credentials } },
+    open: { service: 'app', modules: ['earlier', 'twice', 'later'], policies: credentials },
+}, async (gateway) => {
+    for (const path of ['/closed', '/nested']) {
+        for (const [form, second] of Object.entries({ bare: ANONYMOUS, built: ANONYMOUS, request: ADA, clone: ADA, options: ADA, headers: ADA }))
+            assert.deepEqual(parsed(await gateway.proxy(`${path}?${form}`)), [ADA, second].map((seen) => ({ ...seen, url: `/v2?${form}` })), `${path} ${form}`);
+    }
+    assert.deepEqual(parsed(await gateway.proxy('/open?bare'))[1], { ...ANONYMOUS, ...CREDENTIALS, url: '/v2?bare' });
+}));
+
+test('handlers follow the same rule', () => withRoutes({
+    early: { modules: ['twice', 'name'], policies: { auth } },
+    late: { modules: ['silent', 'twice', 'name'], policies: { auth } },
+}, async (gateway) => {
+    for (const path of ['/early', '/late']) {
+        assert.deepEqual((await gateway.proxy(`${path}?bare`)).json, ['ada', 'undefined'], path);
+        assert.deepEqual((await gateway.proxy(`${path}?request`)).json, ['ada', 'ada'], path);
+    }
+}));
+
+test('later checks of the caller fail closed', () => withRoutes({
+    module: { service: 'app', modules: ['members'], policies: { auth } },
+    llm: { policies: { auth, llm: { models: { fast: [{ service: 'app' }] } } } },
+}, async (gateway) => {
+    assert.equal((await gateway.proxy('/module?bare')).json[1], 'members only');
+    for (const [path, Host] of [['/llm', '127.0.0.1'], ['/', 'guarded.test']])
+        assert.match((await gateway.proxy(`${path}?bare`, { headers: { Host } })).json[1], /has no caller.*fetch\(url, request\)/, Host);
+}, (url) => ({
+    namespaces: [{ name: 'default', modules: ['twice'] }],
+    domains: [{ name: 'local', patterns: ['127.0.0.1'] }],
+    sites: { 'http://guarded.test': { upstream: url, guard: 'members', auth } },
+})));
+
+for (const query of ['', '?cached']) {
+    test(`a callback queue does not fetch for Bob as Ada${query && ', who has responded without a fetch'}`, () => withRoutes({
+        proxied: { service: 'app', modules: ['queue'], policies: { auth, headers } },
+        local: { modules: ['queue', 'name'], policies: { auth } },
+        late: { modules: ['silent', 'queue', 'name'], policies: { auth } },
+    }, async (gateway) => {
+        for (const path of ['/proxied', '/local', '/late']) {
+            assert.match((await gateway.proxy(path + query)).text, /ada/, path);
+            const { status, text } = await gateway.proxy(path, { headers: { Who: 'bob' } });
+            assert.deepEqual([status, /ada/.test(text)], [200, false], `${path}: ${text}`);
+        }
+    }));
+}
+
+test('a bare URL has no client certificate, nor have its subrequests', async () => {
+    const [servers, clients] = [new TestCa(), new TestCa()];
+    const { certFile, keyFile } = servers.issue(['mtls.test']);
+    const { cert, key } = clients.issue(['ada']);
+    await withRoutes({
+        direct: { service: 'app', modules: ['twice'], policies: { headers: { request: { set: { 'X-User': '{clientCert.subject}' } } } } },
+        nested: { modules: ['twice', 'relay'] },
+        plain: { service: 'app' },
+    }, async (gateway) => {
+        const origin = `https://127.0.0.1:${await tlsPortOf(gateway)}`;
+        const get = (path) => request(origin + path, { ca: servers.cert, servername: 'mtls.test', cert, key, headers: { Host: 'mtls.test' } });
+        assert.deepEqual(parsed(await get('/direct?bare')).map(({ user }) => user !== undefined), [true, false]);
+        assert.deepEqual(parsed(await get('/direct?request')).map(({ user }) => user !== undefined), [true, true]);
+        assert.deepEqual(parsed(await get('/nested?bare')).map(({ certificate }) => certificate !== undefined), [true, false]);
+    }, () => ({
+        proxy: { tls: { port: 0, cert_file: certFile, key_file: keyFile } },
+        domains: [{ name: 'mtls', patterns: ['mtls.test'], clientCa: clients.cert }],
+    }));
+});
