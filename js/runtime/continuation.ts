@@ -4,9 +4,9 @@
 import { send, type Call } from "./builtins/http";
 import type { Link } from "./chain";
 import { Kind } from "./exports";
+import { receiverOf } from "./fields";
 import { host, Redirect } from "./host";
 import type { Placement } from "./program_handlers";
-import { hasReadHeaders, type Request } from "./web/request";
 import type { Response } from "./web/response";
 
 // What the parent request runs itself, besides the functions before the program.
@@ -33,10 +33,22 @@ export function fetchRest(handle: number, position: number, call: Call): Promise
     return send({ ...call, redirect: call.redirect === Redirect.Error ? Redirect.Error : Redirect.Manual, routeOf: handle, position });
 }
 
-// Makes a fetch after the first. A shared queue or cache may make it for another request, so it has
-// the client's identity only if it is made from the client's Request.
-export function fetchFurther(handle: number, position: number, call: Call, request: Request, placement: Placement): Promise<Response> {
-    if (call.owner === handle || (hasReadHeaders(request) && call.givenHeaders === request.headers)) return fetchRest(handle, position, call);
+// A shared queue or cache may make any other call for another request.
+const isFromClient = (handle: number, call: Call): boolean => call.owner === handle || receiverOf(call.headers) === handle;
+
+// Returns the result of a program's first fetch, which has the client's caller. If the program
+// responds without waiting for it, it may have been for another request.
+export function checkFirstFetch(handle: number, call: Call, fetched: Promise<Response>, hasResponded: () => boolean): Promise<Response> {
+    if (isFromClient(handle, call) || host.caller(handle) === "") return fetched;
+    return fetched.then((response) => {
+        if (hasResponded()) throw new TypeError("the program responded before its first fetch() of a URL ended: pass the client's request, as in fetch(url, request)");
+        return response;
+    });
+}
+
+// Makes a fetch after the first, or after the response.
+export function fetchFurther(handle: number, position: number, call: Call, placement: Placement): Promise<Response> {
+    if (isFromClient(handle, call)) return fetchRest(handle, position, call);
     if (placement.needsCaller && host.caller(handle) !== "")
         throw new TypeError("a further fetch() of a URL has no caller, which a later guard, llm or mcp needs: pass the client's request, as in fetch(url, request)");
     return fetchRest(handle, position | ANONYMOUS, call);

@@ -178,7 +178,10 @@ function pairOf(pair: unknown): [name: string, value: unknown] {
 }
 
 // The headers of a received message, from host.fieldText(). They are not validated again.
-export let receivedHeaders: (text: string) => Headers;
+export let receivedHeaders: (handle: number, text: string) => Headers;
+
+// Returns the request that received the headers, or those that they are a copy of. 0: a module made them.
+export let receiverOf: (headers: Headers) => number;
 
 // The entries as iteration gives them, which must not be changed; for the runtime only.
 export let combinedEntries: (headers: Headers) => readonly Entry[];
@@ -217,7 +220,7 @@ export class Headers {
     #unlisted: Map<string, string> | undefined;
     #text: string | undefined; // of host.fieldText(), until more than get() or has() is needed
     #written: string[] | undefined;
-    #isReceived = false; // or a copy of received headers
+    #receiver = 0; // see receiverOf()
 
     constructor(init?: HeadersInit) {
         if (init === undefined) return;
@@ -232,7 +235,7 @@ export class Headers {
     #copy(from: Headers, entries: readonly Entry[]): void {
         this.#entries = entries.slice();
         this.#written = from.#written?.slice();
-        this.#isReceived = from.#isReceived;
+        this.#receiver = from.#receiver;
     }
 
     #fillFrom(record: Record<PropertyKey, unknown>): void {
@@ -252,14 +255,15 @@ export class Headers {
         addMissing = (headers, name, value) => {
             if (headers.#find(name) < 0) headers.#add([name, value]);
         };
-        receivedHeaders = (text) => {
+        receivedHeaders = (handle, text) => {
             const headers = new Headers();
             headers.#text = text;
-            headers.#isReceived = true;
+            headers.#receiver = handle;
             return headers;
         };
         combinedEntries = (headers) => headers.#combined();
-        editsOf = (headers) => ({ written: headers.#written ?? NO_NAMES, isRebuilt: !headers.#isReceived });
+        editsOf = (headers) => ({ written: headers.#written ?? NO_NAMES, isRebuilt: headers.#receiver === 0 });
+        receiverOf = (headers) => headers.#receiver;
         dropHeader = (headers, name) => headers.#remove(name);
     }
 
@@ -346,7 +350,7 @@ export class Headers {
         requireArguments(arguments.length, 1, "delete");
         const key = headerName(name);
         this.#overwrite(key);
-        if (!this.#isReceived) return;
+        if (this.#receiver === 0) return;
         // A plain object that is made from these headers would not know of the deletion (header_spellings.ts).
         for (const [other] of this.#all().filter((e) => e[0].length === key.length && usualOf(e[0]) === key))
             if (this.#written?.includes(other) !== true) this.#remove(other);

@@ -10,7 +10,7 @@ import type { Call } from "./builtins/http";
 import type { Called } from "./chain";
 import { logLine } from "./console";
 import { Context } from "./context";
-import { fetchFurther, fetchRest, Parent, saveRest } from "./continuation";
+import { checkFirstFetch, fetchFurther, fetchRest, Parent, saveRest } from "./continuation";
 import { currentRequest, requireOwner, servedRequest, type RequestState } from "./current";
 import { makeEnvironment } from "./environment";
 import { describeAll } from "./error_report";
@@ -111,8 +111,8 @@ class ExecutionContext {
     }
 }
 
-// The requests that a program in the handler phase has passed on, or responded to.
-const used = new WeakSet<Request>();
+// What a program in the handler phase has done with its request.
+const progress = new WeakMap<Request, "fetched" | "responded">();
 
 function inHandlerPhase(module: string, fetch: AnyFunction, options: object | undefined, placement: Placement): Handler {
     return (context) => {
@@ -123,8 +123,8 @@ function inHandlerPhase(module: string, fetch: AnyFunction, options: object | un
         const ctx = new ExecutionContext(handle, module, options, request);
         const value = fetch(request, makeEnvironment(), ctx);
         if (placement.precedesHandler) {
-            const markUsed = (): void => void used.add(request);
-            settled(Promise.resolve(value), markUsed, markUsed);
+            const onEnd = (): void => void progress.set(request, "responded");
+            settled(Promise.resolve(value), onEnd, onEnd);
         }
         return isThenable(value) ? value : requireResponse(value); // the chain checks what a promise resolves to
     };
@@ -188,6 +188,7 @@ function inRequestPhase({ name: module, options, isGuard }: Loaded, fetch: AnyFu
         return andThen(received.next, (value) => {
             if (isUnmodified(received.response, value)) return undefined;
             const response = requireResponse(value);
+            void received.response.headers; // they load lazily, and the program's are about to replace them
             if (!isHead(context) || Context.bareUpstream(context) === undefined) return response;
             const hasOwnBody = hasBody(response);
             Context.replaceUpstream(context, response, true);
@@ -221,9 +222,9 @@ function fetchFromHandler({ handle, received, receiver, isTracked }: RequestStat
     if (isOwn && receiver.ownsFolder) throw new TypeError("the Worker fetches its own request, but its route has no upstream");
     if (!isOwn) return undefined;
     const position = saveRest(handle, receiver, Parent.Handles, host.number(handle, Num.StrippedLength));
-    if (used.has(received)) return fetchFurther(handle, position, call, received, receiver);
-    used.add(received);
-    return fetchRest(handle, position, call);
+    if (progress.has(received)) return fetchFurther(handle, position, call, receiver);
+    progress.set(received, "fetched");
+    return checkFirstFetch(handle, call, fetchRest(handle, position, call), () => progress.get(received) === "responded");
 }
 
 const TO_ROUTE: ToService = {

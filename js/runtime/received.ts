@@ -14,7 +14,7 @@ import type { Stream } from "./web/streams";
 import { webSockets } from "./websocket_hook";
 
 function headersOf(handle: number, side: Side): Headers {
-    return receivedHeaders(host.fieldText(handle, side));
+    return receivedHeaders(handle, host.fieldText(handle, side));
 }
 
 const requestUrl = (handle: number): string => fetchUrl(host.text(handle, Text.Url));

@@ -247,6 +247,7 @@ export class Upstream {
 
     writeBody(data: unknown): this {
         host.bodyWrite(this.#handle, Side.Upstream, requireBytes(data));
+        this.#received?.markReplaced();
         this.#forgetBody();
         return this;
     }

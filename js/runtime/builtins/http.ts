@@ -33,7 +33,6 @@ export interface FetchOptions {
     redirects?: string; // DGate 1's spelling
     signal?: Signal | null;
     duplex?: string;
-    givenHeaders?: unknown; // the option, of which headers is a copy
     rawTarget?: unknown;
 }
 
@@ -90,7 +89,7 @@ export function describeCall(input: unknown, options: FetchOptions): Call {
     const body = bodyOf(options.body, headers) ?? (from === undefined ? null : takeContent(from));
     if (body !== null && (method === "GET" || method === "HEAD"))
         throw new TypeError(`a ${method} request cannot have a body`);
-    return { url, method, headers, redirect, body, signal, owner, givenHeaders: options.headers };
+    return { url, method, headers, redirect, body, signal, owner };
 }
 
 function unlessAborted<T>(answered: Promise<T>, signal: Signal): Promise<T> {

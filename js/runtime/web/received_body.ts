@@ -11,6 +11,7 @@ const streamsOf = new WeakMap<Stream, ReceivedBody>();
 export class ReceivedBody extends NativeStream {
     #opened = false;
     #hasStream = false;
+    #isReplaced = false;
     #decoder: BodyDecoder | undefined;
     #buffered: ArrayBuffer | undefined; // a fully buffered body, until it is read
 
@@ -32,6 +33,7 @@ export class ReceivedBody extends NativeStream {
     // Requests the body from the host, as the first read does.
     open(): void {
         requireOwner(this.handle, "the body");
+        if (this.#isReplaced) throw new TypeError("the service's body is gone: the program has responded with another");
         this.#opened = true;
         const decoder = this.side === Side.Upstream ? host.decoder(this.handle) : undefined;
         const id = host.bodyStream(this.handle, this.side);
@@ -47,6 +49,11 @@ export class ReceivedBody extends NativeStream {
     // Opens it now if next, the body that replaces it, may read it later, when the host no longer gives it.
     keepFor(next: unknown): void {
         if (!this.#opened && (this.#hasStream || next === this)) this.open();
+    }
+
+    // The host has another body now, which a first read must not get.
+    markReplaced(): void {
+        this.#isReplaced = !this.#opened;
     }
 
     protected override async readChunk(): Promise<ArrayBuffer | undefined> {
@@ -80,6 +87,7 @@ export class ReceivedBody extends NativeStream {
     }
 
     override cancel(): void {
+        if (this.#isReplaced) return;
         this.ensureOpen();
         if (this.id > 0) super.cancel();
         this.#buffered = undefined;

@@ -24,6 +24,7 @@ const SOURCES = {
             request: (request) => fetch(request),
             clone: (request) => fetch(request.clone()),
             options: (request) => fetch(request.url, request),
+            copied: (request) => fetch(new Request(request.url, { headers: new Headers(request.headers) })),
             headers: (request) => fetch(request.url, { headers: request.headers }),
         };
         export default { async fetch(request) {
@@ -39,6 +40,21 @@ const SOURCES = {
             if (ctx.caller().name === "bob") return new Response(await new Promise((done) => add(() => task().then(done, (error) => done(error.message)))));
             ctx.waitUntil(next.then((run) => run()));
             return new Response(url.endsWith("?cached") ? "ada" : await task());
+        } };`,
+    // Responds after some microtasks, or after the fetch. The next request gets what that fetch gave.
+    hasty: `let result;
+        export default { async fetch({ url }, env, ctx) {
+            const steps = new URL(url).search.slice(1);
+            if (steps === "") return new Response(await result);
+            const fetched = fetch(url);
+            const pause = async (n) => { while (n-- > 0) await null; };
+            result = fetched.then(async (response) => {
+                await pause(50);
+                return [response.headers.get("Set-Cookie"), await response.text().catch(() => "gone")].join();
+            }).catch(() => "rejected");
+            ctx.waitUntil(result);
+            await (steps === "all" ? fetched : pause(Number(steps)));
+            return new Response("private", { headers: { "Set-Cookie": "private" } });
         } };`,
 };
 const auth = { module: { name: 'login' } };
@@ -70,7 +86,7 @@ test('a bare URL has neither the identity nor the credentials that go with it', 
     open: { service: 'app', modules: ['earlier', 'twice', 'later'], policies: credentials },
 }, async (gateway) => {
     for (const path of ['/closed', '/nested']) {
-        for (const [form, second] of Object.entries({ bare: ANONYMOUS, built: ANONYMOUS, request: ADA, clone: ADA, options: ADA, headers: ADA }))
+        for (const [form, second] of Object.entries({ bare: ANONYMOUS, built: ANONYMOUS, request: ADA, clone: ADA, options: ADA, copied: ADA, headers: ADA }))
             assert.deepEqual(parsed(await gateway.proxy(`${path}?${form}`)), [ADA, second].map((seen) => ({ ...seen, url: `/v2?${form}` })), `${path} ${form}`);
     }
     assert.deepEqual(parsed(await gateway.proxy('/open?bare'))[1], { ...ANONYMOUS, ...CREDENTIALS, url: '/v2?bare' });
@@ -112,6 +128,24 @@ for (const query of ['', '?cached']) {
         }
     }));
 }
+
+test('a first fetch gives nothing once the program has responded', () => withRoutes({
+    proxied: { service: 'app', modules: ['hasty'], policies: { auth, headers } },
+    open: { service: 'app', modules: ['hasty'] },
+    outer: { service: 'app', modules: ['hasty', 'relay'], policies: { auth } },
+    plain: { service: 'app' },
+    local: { modules: ['hasty', 'name'], policies: { auth } },
+    late: { modules: ['silent', 'hasty', 'name'], policies: { auth } },
+}, async (gateway) => {
+    async function resultOf(path, steps) {
+        assert.equal((await gateway.proxy(`${path}?${steps}`)).text, 'private');
+        return (await gateway.proxy(path)).text;
+    }
+    for (const path of ['/proxied', '/outer', '/local', '/late'])
+        for (const steps of [0, 1, 3, 20]) assert.equal(await resultOf(path, steps), 'rejected', `${path} ${steps}`);
+    assert.equal(await resultOf('/proxied', 'all'), ',gone');
+    assert.equal(await resultOf('/open', 0), ',gone');
+}));
 
 test('a bare URL has no client certificate, nor have its subrequests', async () => {
     const [servers, clients] = [new TestCa(), new TestCa()];
