@@ -25,8 +25,12 @@ export async function changeSecret(node) {
 }
 
 // A node that has just become ready has all earlier changes, unless it says that it found no quorum.
+// It then serves what it has, or nothing if it knows of later changes.
 export async function assertCurrent(node) {
-    if (!node.log.includes('no quorum: serving')) assert.equal(await served(node), secret, `${node.name} is ready with an old state`);
+    if (node.log.includes('no quorum: serving')) return;
+    const text = await served(node);
+    const isRejected = node.log.includes('later changes, and there is no quorum') && text.includes('this node is out of date');
+    if (!isRejected) assert.equal(text, secret, `${node.name} is ready with an old state`);
 }
 
 export const assertWritable = (node) => eventually(`${node.name} is ready, writable and current`, async () => {
