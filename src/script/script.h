@@ -290,6 +290,7 @@ struct script_continuation {
     double handle;     /* of the run whose values it inherits; 0: none */
     size_t stripped;   /* script_exchange.stripped, as the program got it */
     bool has_handler;  /* a requestHandler is left to run */
+    bool hides_caller; /* the client has a caller or uses mTLS, but this fetch is anonymous */
 };
 
 /* The transport of ctx.fetchRoute(), for one request. It may outlive the request.

@@ -34,7 +34,6 @@ struct module_continuation {
     struct proxy_held held; /* status 0: none */
     uint8_t backend;
     bool client_cert_verified;
-    bool withholds_credentials;
 };
 
 /* --- the parent --- */
@@ -110,7 +109,7 @@ struct module_continuation *module_continuation_save(const struct proxy_request 
     c->default_timeout_ms = x->default_timeout_ms;
     c->backend = r->backend;
     c->client_cert_verified = r->client_cert_verified;
-    c->withholds_credentials = r->withholds_credentials;
+    c->at.hides_caller = r->withholds_credentials;
     return c;
 }
 
@@ -128,7 +127,7 @@ struct module_continuation *module_continuation_anonymous(const struct module_co
         if (f->id != HTTP_HEADER_OTHER && !http_head_add(&c->gateway_headers, a, f->name, f->value))
             return NULL;
     }
-    c->withholds_credentials |= c->caller != NULL || c->client_cert_verified;
+    c->at.hides_caller |= c->caller != NULL || c->client_cert_verified;
     c->caller = NULL;
     c->client_cert_verified = false;
     c->removed_authorization = (struct str){0};
@@ -195,7 +194,7 @@ static bool adopt(struct proxy_request *r, const struct module_continuation *c)
     r->param_count = c->param_count;
     r->removed_authorization = c->removed_authorization;
     r->client_cert_verified = c->client_cert_verified;
-    r->withholds_credentials = c->withholds_credentials;
+    r->withholds_credentials = c->at.hides_caller;
     if (!c->client_cert_verified)
         r->down->client_ca = NULL; /* or its own subrequests would have the certificate */
     r->modules = arena_alloc(a, sizeof(*r->modules));

@@ -75,6 +75,8 @@ static void take_caller(struct call *c, const struct script_run *r)
         return;
     const struct script_exchange *x = r->x;
     q->caller = x != NULL ? x->caller : str_of(r->caller);
+    if (r->hides_caller)
+        q->caller = STR("{}"); /* one without a name: copied headers may still identify it */
     q->certificate = x != NULL ? x->certificate : (struct str){r->certificate, r->certificate_len};
     q->is_personal = q->caller.len + q->certificate.len > 0 &&
                      (q->is_personal || is_on_host(q->url, x != NULL ? x->host : str_of(r->host)));

@@ -468,6 +468,7 @@ void script_run_enter(struct script_run *r, struct str error_text)
     if (r->program->has_fetch_handler)
         outbox_set_summary(vm->outbox, r->handle, r->x);
     const struct script_continuation *c = r->x->continuation;
+    r->hides_caller = c != NULL && c->hides_caller;
     JSContextRef ctx = script_run_context(r);
     struct vm_entry e;
     vm_entry_begin_run(&e, r);
@@ -748,7 +749,7 @@ void script_run_detach(struct script_run *r)
     r->certificate_len = r->x->certificate.len;
     if (r->certificate_len > 0)
         r->certificate = mem_dup(r->x->certificate.p, r->certificate_len);
-    if (r->caller != NULL || r->certificate != NULL)
+    if (r->caller != NULL || r->certificate != NULL || r->hides_caller)
         r->host = mem_dup(r->x->host.p, r->x->host.len);
     struct script_exchange *x = r->x;
     r->x = NULL;

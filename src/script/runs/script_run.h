@@ -70,7 +70,8 @@ struct script_run {
     char *caller;      /* the same for the caller; NULL: anonymous */
     char *certificate; /* the same for its mTLS certificate */
     size_t certificate_len;
-    char *host;        /* the same for the host, if one of those two is set */
+    char *host;        /* the same for the host, if one of those two or the next is set */
+    bool hides_caller; /* of its continuation */
     uint64_t client;   /* the same for script_run_client() */
     int unsettled;     /* unsettled promises of ctx.waitUntil() and of a cancelled call */
     bool is_cancelled; /* set by script_run_cancel() */

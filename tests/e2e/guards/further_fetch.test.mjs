@@ -32,6 +32,10 @@ const SOURCES = {
             const second = FORMS[new URL(request.url).search.slice(1)](request);
             return Response.json([first, await second.then((response) => response.text(), (error) => error.message)]);
         } };`,
+    store: `export default { async fetch(request) {
+        await caches.default.put(request, new Response("", { headers: { "Cache-Control": "max-age=60" } }));
+        return new Response((await caches.default.match(request)) ? "stored" : "not stored");
+    } };`,
     // Like p-queue, Ada's request calls Bob's task when its own has ended.
     queue: `const { promise: next, resolve: add } = Promise.withResolvers();
         export default { async fetch(request, env, ctx) {
@@ -100,6 +104,14 @@ test('handlers follow the same rule', () => withRoutes({
         assert.deepEqual((await gateway.proxy(`${path}?bare`)).json, ['ada', 'undefined'], path);
         assert.deepEqual((await gateway.proxy(`${path}?request`)).json, ['ada', 'ada'], path);
     }
+}));
+
+test('the Cache API does not share what copied headers may have made personal', () => withRoutes({
+    closed: { modules: ['twice', 'store'], policies: { auth } },
+    open: { modules: ['twice', 'store'] },
+}, async (gateway) => {
+    assert.deepEqual((await gateway.proxy('/closed?built')).json, ['stored', 'not stored']);
+    assert.deepEqual((await gateway.proxy('/open?built')).json, ['stored', 'stored']);
 }));
 
 test('later checks of the caller fail closed', () => withRoutes({
