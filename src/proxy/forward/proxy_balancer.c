@@ -22,6 +22,7 @@
 #include "proxy/forward/proxy_ranks.h"
 #include "proxy/forward/proxy_replicas.h"
 #include "proxy/forward/proxy_sticky.h"
+#include "proxy/modules/proxy_modules.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_health.h"
 #include "proxy/proxy_policy.h"
@@ -242,6 +243,8 @@ static void switch_to(struct proxy_request *r, struct catalog_service *next)
         return;
     catalog_service_unref(r->service);
     r->service = next;
+    if (r->script != NULL)
+        proxy_modules_show_service(r); /* modules point into the endpoints */
 }
 
 bool proxy_balancer_refresh(struct proxy_request *r)

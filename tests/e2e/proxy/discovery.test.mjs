@@ -59,6 +59,30 @@ test('weights spread the requests, and higher priorities are backups', async (t)
     }, { ttl: 3600 });
 });
 
+test('a program that waits during a change gets the new endpoints', async (t) => {
+    const [a, b] = await onOnePort(t, 'ab');
+    await withDns(t, [srv(NAME, 'app.test', a.port)], { 'app.test': a.host }, async (gateway, dns) => {
+        // Only a fetch of top-level code uses the list of endpoints that modules have.
+        await gateway.module('waits', `const { promise, resolve } = Promise.withResolvers();
+            const second = promise.then((url) => fetch(url)).then((response) => response.text());
+            export default { async fetch(request) {
+                if (!request.url.endsWith("/wait")) return fetch(request);
+                await (await fetch("${a.url}/hold")).text();
+                const first = await (await fetch(request)).text();
+                resolve(request.url);
+                return new Response(first + await second);
+            } };`);
+        await serve(gateway, 'app', { discover }, { modules: ['waits'] });
+        assert.equal((await gateway.proxy('/app/')).text, 'a');
+        const waiting = gateway.proxy('/app/wait');
+        await until('the program waits', () => a.held.length === 1);
+        dns.setHosts({ 'app.test': b.host });
+        await until('the worker has the change', async () => (await gateway.proxy('/app/')).text === 'b', 30000);
+        a.held[0]();
+        assert.equal((await waiting).text, 'bb');
+    });
+});
+
 test('a change keeps requests, health and sessions, writes nothing, and closes idle connections', async (t) => {
     const [a, b, c] = await onOnePort(t, 'abc');
     const [x, y] = await onOnePort(t, 'xy', { create: http2.createServer });
