@@ -24,12 +24,14 @@ export async function changeSecret(node) {
     secret = data;
 }
 
+// Such a node rejects requests until it has caught up.
+export const startedBehind = (node) => node.log.includes('later changes, and there is no quorum');
+
 // A node that has just become ready has all earlier changes, unless it says that it found no quorum.
-// It then serves what it has, or nothing if it knows of later changes.
 export async function assertCurrent(node) {
     if (node.log.includes('no quorum: serving')) return;
     const text = await served(node);
-    const isRejected = node.log.includes('later changes, and there is no quorum') && text.includes('this node is out of date');
+    const isRejected = startedBehind(node) && text.includes('this node is out of date');
     if (!isRejected) assert.equal(text, secret, `${node.name} is ready with an old state`);
 }
 

@@ -7,7 +7,8 @@ import { writeFileSync } from 'node:fs';
 import { setTimeout as rest } from 'node:timers/promises';
 import { until } from '../e2e/lib/gateway.mjs';
 import { wipeDisk } from '../e2e/lib/operator_actions.mjs';
-import { TIMEOUT_MS } from './nodes.mjs';
+import { startedBehind } from './claims.mjs';
+import { eventually, TIMEOUT_MS } from './nodes.mjs';
 
 export const all = (nodes, fn) => Promise.all(nodes.map(fn));
 export const minority = (nodes) => nodes.slice(0, (nodes.length - 1) / 2);
@@ -17,6 +18,7 @@ export const majority = (nodes) => nodes.slice(0, (nodes.length + 1) / 2);
 export async function whileDown(nodes, fn) {
     for (const node of nodes) node.outages++;
     await fn();
+    await all(nodes.filter(startedBehind), (node) => eventually(`${node.name} has caught up`, async () => (await node.proxy('/proxied')).status === 200));
     for (const node of nodes) node.outages++;
 }
 
