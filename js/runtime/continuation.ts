@@ -5,7 +5,7 @@ import { send, type Call } from "./builtins/http";
 import type { Link } from "./chain";
 import { Kind } from "./exports";
 import { receiverOf } from "./fields";
-import { host, Redirect } from "./host";
+import { host, Redirect, Text } from "./host";
 import type { Placement } from "./program_handlers";
 import type { Response } from "./web/response";
 
@@ -36,10 +36,18 @@ export function fetchRest(handle: number, position: number, call: Call): Promise
 // A shared queue or cache may make any other call for another request.
 const isFromClient = (handle: number, call: Call): boolean => call.owner === handle || receiverOf(call.headers) === handle;
 
-// Returns the result of a program's first fetch, which has the client's caller. If the program
+function isAnonymous(handle: number): boolean {
+    try {
+        return host.caller(handle) === "" && host.text(handle, Text.Certificate) === "";
+    } catch {
+        return false; // the client has disconnected, so its certificate is unknown
+    }
+}
+
+// Returns the result of a program's first fetch, which has the client's identity. If the program
 // responds without waiting for it, it may have been for another request.
 export function checkFirstFetch(handle: number, call: Call, fetched: Promise<Response>, hasResponded: () => boolean): Promise<Response> {
-    if (isFromClient(handle, call) || host.caller(handle) === "") return fetched;
+    if (isFromClient(handle, call) || isAnonymous(handle)) return fetched;
     return fetched.then((response) => {
         if (hasResponded()) throw new TypeError("the program responded before its first fetch() of a URL ended: pass the client's request, as in fetch(url, request)");
         return response;

@@ -166,6 +166,7 @@ test('a bare URL has no client certificate, nor have its subrequests', async () 
     await withRoutes({
         direct: { service: 'app', modules: ['twice'], policies: { headers: { request: { set: { 'X-User': '{clientCert.subject}' } } } } },
         nested: { modules: ['twice', 'relay'] },
+        hasty: { modules: ['hasty', 'relay'] },
         plain: { service: 'app' },
     }, async (gateway) => {
         const origin = `https://127.0.0.1:${await tlsPortOf(gateway)}`;
@@ -173,6 +174,8 @@ test('a bare URL has no client certificate, nor have its subrequests', async () 
         assert.deepEqual(parsed(await get('/direct?bare')).map(({ user }) => user !== undefined), [true, false]);
         assert.deepEqual(parsed(await get('/direct?request')).map(({ user }) => user !== undefined), [true, true]);
         assert.deepEqual(parsed(await get('/nested?bare')).map(({ certificate }) => certificate !== undefined), [true, false]);
+        await get('/hasty?0');
+        assert.equal((await get('/hasty')).text, 'rejected');
     }, () => ({
         proxy: { tls: { port: 0, cert_file: certFile, key_file: keyFile } },
         domains: [{ name: 'mtls', patterns: ['mtls.test'], clientCa: clients.cert }],
