@@ -399,7 +399,7 @@ struct proxy_request {
     struct module_canary *canary; /* NULL: the request takes no part in a canary */
     struct proxy_held *held;      /* NULL: none */
     /* the modules' view of the request; NULL before START_MODULES */
-    const struct script_exchange *script;
+    struct script_exchange *script;
     struct script_run *run;                     /* NULL: not started, or ended */
     const struct module_subrequest *subrequest; /* NULL: not made by a module */
 

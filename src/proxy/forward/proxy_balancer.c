@@ -22,13 +22,13 @@
 #include "proxy/forward/proxy_ranks.h"
 #include "proxy/forward/proxy_replicas.h"
 #include "proxy/forward/proxy_sticky.h"
-#include "proxy/modules/proxy_modules.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_health.h"
 #include "proxy/proxy_policy.h"
 #include "proxy/request_variable.h"
 #include "upstream/balancer/balancer.h"
 #include "upstream/balancer/slow_start.h"
+#include "upstream/endpoint_set.h"
 
 enum { DISCOVERY_POLL_MS = 5, RETRY_STRIDES = 3 };
 
@@ -236,6 +236,12 @@ enum proxy_action proxy_balancer_first(struct proxy_request *r)
         (struct str){0});
 }
 
+void proxy_balancer_show_endpoints(const struct catalog_service *s, struct script_exchange *x)
+{
+    x->endpoint_urls = s != NULL ? s->endpoints->urls : NULL;
+    x->endpoint_count = s != NULL && !s->is_pending ? s->endpoints->preferred : 0;
+}
+
 /* Takes over the reference to next, a copy of the request's service. Accepts NULL. */
 static void switch_to(struct proxy_request *r, struct catalog_service *next)
 {
@@ -244,7 +250,7 @@ static void switch_to(struct proxy_request *r, struct catalog_service *next)
     catalog_service_unref(r->service);
     r->service = next;
     if (r->script != NULL)
-        proxy_modules_show_service(r); /* modules point into the endpoints */
+        proxy_balancer_show_endpoints(r->service, r->script);
 }
 
 bool proxy_balancer_refresh(struct proxy_request *r)

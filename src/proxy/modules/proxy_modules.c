@@ -10,6 +10,7 @@
 #include "proxy/client_country.h"
 #include "proxy/client_ip.h"
 #include "proxy/forward/proxy_attempt.h"
+#include "proxy/forward/proxy_balancer.h"
 #include "proxy/forward/proxy_endpoint.h"
 #include "proxy/forward/proxy_headers.h"
 #include "proxy/forward/proxy_identity.h"
@@ -32,7 +33,6 @@
 #include "proxy/observe/proxy_trace.h"
 #include "proxy/proxy_error.h"
 #include "script/script_log_fields.h"
-#include "upstream/endpoint_set.h"
 
 static const struct str no_detail;
 
@@ -90,10 +90,8 @@ static bool expose_upgrade(struct proxy_request *r)
 void proxy_modules_show_service(struct proxy_request *r)
 {
     struct script_exchange *x = &r->modules->x;
-    const struct catalog_service *s = r->service;
     x->service = r->service_model;
-    x->endpoint_urls = s != NULL ? s->endpoints->urls : NULL;
-    x->endpoint_count = s != NULL && !s->is_pending ? s->endpoints->preferred : 0;
+    proxy_balancer_show_endpoints(r->service, x);
 }
 
 void proxy_modules_reset_exchange(struct proxy_request *r)
