@@ -350,7 +350,7 @@ struct proxy_request {
     bool is_continuation; /* a subrequest for the rest of a route: see module_continuation.h */
     /* A continuation that lacks its parent's identity. Policies add no credential: without a user
      * beside it, the upstream might grant the gateway's own rights. */
-    bool withholds_credentials;
+    bool hides_caller;
     bool released;                    /* all resources outside the arena are released */
     struct proxy_limit_state *limits; /* in the arena; NULL: none */
     uint64_t began_ms;

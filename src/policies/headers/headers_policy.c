@@ -69,7 +69,7 @@ static bool apply_row(const struct proxy_request *r, const struct row *row, enum
                       struct http_headers *fields)
 {
     const struct headers_config *h = row->changes[d];
-    if (h != NULL && d == REQUEST && r->withholds_credentials) {
+    if (h != NULL && d == REQUEST && r->hides_caller) {
         headers_config_remove(h, fields); /* any value may be a credential */
         return true;
     }

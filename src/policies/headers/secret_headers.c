@@ -88,7 +88,7 @@ enum proxy_action secret_headers_apply(struct proxy_request *r, const json_t *li
 {
     for (size_t i = 0; i < json_array_size(list); i++)
         header_names_remove(&r->headers, json_text_member(json_array_get(list, i), "name"));
-    if (list == NULL || r->withholds_credentials || !may_send(r))
+    if (list == NULL || r->hides_caller || !may_send(r))
         return PROXY_NEXT;
     struct http_headers *secrets = arena_alloc(&r->down->arena, sizeof(*secrets));
     if (secrets == NULL)

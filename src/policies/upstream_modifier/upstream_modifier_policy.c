@@ -322,7 +322,7 @@ static void release_endpoint(struct proxy_request *r)
 static enum proxy_action before_attempt(struct proxy_request *r, const void *config)
 {
     (void)config;
-    const enum proxy_action action = r->withholds_credentials ? PROXY_NEXT : run(r);
+    const enum proxy_action action = r->hides_caller ? PROXY_NEXT : run(r);
     if (action == PROXY_JUMP)
         release_endpoint(r);
     return action;

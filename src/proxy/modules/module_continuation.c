@@ -109,7 +109,7 @@ struct module_continuation *module_continuation_save(const struct proxy_request 
     c->default_timeout_ms = x->default_timeout_ms;
     c->backend = r->backend;
     c->client_cert_verified = r->client_cert_verified;
-    c->at.hides_caller = r->withholds_credentials;
+    c->at.hides_caller = r->hides_caller;
     return c;
 }
 
@@ -194,7 +194,7 @@ static bool adopt(struct proxy_request *r, const struct module_continuation *c)
     r->param_count = c->param_count;
     r->removed_authorization = c->removed_authorization;
     r->client_cert_verified = c->client_cert_verified;
-    r->withholds_credentials = c->at.hides_caller;
+    r->hides_caller = c->at.hides_caller;
     if (!c->client_cert_verified)
         r->down->client_ca = NULL; /* or its own subrequests would have the certificate */
     r->modules = arena_alloc(a, sizeof(*r->modules));
