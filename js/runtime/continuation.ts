@@ -3,9 +3,10 @@
 
 import { send, type Call } from "./builtins/http";
 import type { Link } from "./chain";
+import { logLine } from "./console";
 import { Kind } from "./exports";
 import { receiverOf } from "./fields";
-import { host, Redirect, Text } from "./host";
+import { host, Level, Redirect, Text } from "./host";
 import type { Placement } from "./program_handlers";
 import type { Response } from "./web/response";
 
@@ -44,21 +45,25 @@ function isAnonymous(handle: number): boolean {
     }
 }
 
-// Returns the result of a program's first fetch, which has the client's identity. If the program
-// responds without waiting for it, it may have been for another request.
-export function checkFirstFetch(handle: number, call: Call, fetched: Promise<Response>, hasResponded: () => boolean): Promise<Response> {
+const FIX = "pass the client's request, as in fetch(url, request)";
+const warned = new WeakSet<Placement>();
+
+// Returns the result of the fetch that became the proxied request. Even a bare URL has the client's
+// identity there. If the program responds without waiting for it, it may have been for another request.
+export function checkProxiedFetch(handle: number, call: Call, placement: Placement, fetched: Promise<Response>, hasResponded: () => boolean): Promise<Response> {
     if (isFromClient(handle, call) || isAnonymous(handle)) return fetched;
+    if (!warned.has(placement)) logLine(Level.Warn, "", `fetch() of a bare URL has the client's identity, even if a shared queue or cache calls it for another client: ${FIX}`);
+    warned.add(placement);
     return fetched.then((response) => {
-        if (hasResponded()) throw new TypeError("the program responded before its first fetch() of a URL ended: pass the client's request, as in fetch(url, request)");
+        if (hasResponded()) throw new TypeError(`the program responded before its first fetch() of a URL ended: ${FIX}`);
         return response;
     });
 }
 
-// Makes a fetch after the first, or after the response.
-export function fetchFurther(handle: number, position: number, call: Call, placement: Placement): Promise<Response> {
+// Like fetchRest(), but anonymous unless the call is made from the client's request.
+export function continueRoute(handle: number, position: number, call: Call, placement: Placement): Promise<Response> {
     if (isFromClient(handle, call)) return fetchRest(handle, position, call);
-    if (placement.needsCaller && host.caller(handle) !== "")
-        throw new TypeError("a further fetch() of a URL has no caller, which a later guard, llm or mcp needs: pass the client's request, as in fetch(url, request)");
+    if (placement.needsCaller && host.caller(handle) !== "") throw new TypeError(`fetch() of a bare URL has no caller, which a later guard, llm or mcp needs: ${FIX}`);
     return fetchRest(handle, position | ANONYMOUS, call);
 }
 

@@ -10,7 +10,7 @@ import type { Call } from "./builtins/http";
 import type { Called } from "./chain";
 import { logLine } from "./console";
 import { Context } from "./context";
-import { checkFirstFetch, fetchFurther, fetchRest, Parent, saveRest } from "./continuation";
+import { continueRoute, Parent, saveRest } from "./continuation";
 import { currentRequest, requireOwner, servedRequest, type RequestState } from "./current";
 import { makeEnvironment } from "./environment";
 import { describeAll } from "./error_report";
@@ -111,9 +111,6 @@ class ExecutionContext {
     }
 }
 
-// What a program in the handler phase has done with its request.
-const progress = new WeakMap<Request, "fetched" | "responded">();
-
 function inHandlerPhase(module: string, fetch: AnyFunction, options: object | undefined, placement: Placement): Handler {
     return (context) => {
         const handle = Context.handleOf(context);
@@ -122,10 +119,6 @@ function inHandlerPhase(module: string, fetch: AnyFunction, options: object | un
         state.receiver = placement;
         const ctx = new ExecutionContext(handle, module, options, request);
         const value = fetch(request, makeEnvironment(), ctx);
-        if (placement.precedesHandler) {
-            const onEnd = (): void => void progress.set(request, "responded");
-            settled(Promise.resolve(value), onEnd, onEnd);
-        }
         return isThenable(value) ? value : requireResponse(value); // the chain checks what a promise resolves to
     };
 }
@@ -222,9 +215,7 @@ function fetchFromHandler({ handle, received, receiver, isTracked }: RequestStat
     if (isOwn && receiver.ownsFolder) throw new TypeError("the Worker fetches its own request, but its route has no upstream");
     if (!isOwn) return undefined;
     const position = saveRest(handle, receiver, Parent.Handles, host.number(handle, Num.StrippedLength));
-    if (progress.has(received)) return fetchFurther(handle, position, call, receiver);
-    progress.set(received, "fetched");
-    return checkFirstFetch(handle, call, fetchRest(handle, position, call), () => progress.get(received) === "responded");
+    return continueRoute(handle, position, call, receiver);
 }
 
 const TO_ROUTE: ToService = {

@@ -4,7 +4,7 @@
 
 import { isThenable, settled } from "./budget";
 import { send, type Call } from "./builtins/http";
-import { checkFirstFetch, fetchFurther, fetchRest, Parent, saveRest } from "./continuation";
+import { checkProxiedFetch, continueRoute, Parent, saveRest } from "./continuation";
 import { currentContext, currentRequest, servedRequest, switchContext } from "./current";
 import type { AnyFunction } from "./exports";
 import { forward, originOf, servicePath } from "./forward";
@@ -196,11 +196,8 @@ export class ServiceCall {
         this.#isForwarded = true;
         void this.request.url; // cache the original URL and headers before they change
         void this.request.headers;
-        return this.#checkFirst(call, forward(this.#handle, call)?.then(() => this.#forward(call.signal)) ?? this.#forward(call.signal));
-    }
-
-    #checkFirst(call: Call, fetched: Promise<Response>): Promise<Response> {
-        return checkFirstFetch(this.#handle, call, fetched, () => this.#outcome !== undefined);
+        const fetched = forward(this.#handle, call)?.then(() => this.#forward(call.signal)) ?? this.#forward(call.signal);
+        return checkProxiedFetch(this.#handle, call, this.#placement, fetched, () => this.#outcome !== undefined);
     }
 
     #forward(signal: Call["signal"]): Promise<Response> {
@@ -246,8 +243,7 @@ export class ServiceCall {
 
     #continue(call: Call): Promise<Response> {
         if (isLate()) return lateResult();
-        const isFirst = !this.isProxied && !this.#isForwarded && this.#outcome === undefined;
         if (!this.isProxied) this.#isForwarded = true;
-        return isFirst ? this.#checkFirst(call, fetchRest(this.#handle, this.#save(), call)) : fetchFurther(this.#handle, this.#save(), call, this.#placement);
+        return continueRoute(this.#handle, this.#save(), call, this.#placement);
     }
 }

@@ -1,4 +1,4 @@
-// Only the client's Request carries its identity past a program's first fetch().
+// Only the client's Request carries its identity, apart from a program's first fetch() of a service.
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { request, tlsPortOf, withGateway, withUpstream } from '../lib/gateway.mjs';
@@ -18,6 +18,7 @@ const SOURCES = {
     name: 'export const requestHandler = (ctx) => new Response(String(ctx.caller()?.name));',
     retry: 'export default { fetch: (request) => fetch(request).then(() => fetch(request)) };',
     relay: 'export default { fetch: (request, env, ctx) => ctx.fetchRoute("/plain") };',
+    bare: 'export default { fetch: ({ url }) => fetch(url) };',
     twice: `const FORMS = {
             bare: (request) => fetch(request.url),
             built: (request) => fetch(new Request(request.url, { headers: { "X-User": "forged" } })),
@@ -28,7 +29,7 @@ const SOURCES = {
             headers: (request) => fetch(request.url, { headers: request.headers }),
         };
         export default { async fetch(request) {
-            const first = await (await fetch(request.url)).text();
+            const first = await (await fetch(request)).text();
             const second = FORMS[new URL(request.url).search.slice(1)](request);
             return Response.json([first, await second.then((response) => response.text(), (error) => error.message)]);
         } };`,
@@ -42,8 +43,13 @@ const SOURCES = {
             const { url } = request;
             const task = () => fetch(url).then((response) => response.text());
             if (ctx.caller().name === "bob") return new Response(await new Promise((done) => add(() => task().then(done, (error) => done(error.message)))));
+            if (url.endsWith("?waiting")) {
+                console.warn("waiting", new URL(url).pathname);
+                await (await next)();
+                return fetch(request);
+            }
             ctx.waitUntil(next.then((run) => run()));
-            return new Response(url.endsWith("?cached") ? "ada" : await task());
+            return url.endsWith("?cached") ? new Response("ada") : fetch(request);
         } };`,
     // Responds after some microtasks, or after the fetch. The next request gets what that fetch gave.
     hasty: `let result;
@@ -141,19 +147,42 @@ for (const query of ['', '?cached']) {
     }));
 }
 
-test('a first fetch gives nothing once the program has responded', () => withRoutes({
+test('without a service, a callback queue does not fetch for Bob as Ada, who has yet to fetch', () => withRoutes({
+    local: { modules: ['queue', 'name'], policies: { auth } },
+    late: { modules: ['silent', 'queue', 'name'], policies: { auth } },
+}, async (gateway) => {
+    for (const path of ['/local', '/late']) {
+        const ada = gateway.proxy(`${path}?waiting`);
+        await gateway.logged(`waiting ${path}`);
+        assert.equal((await gateway.proxy(path, { headers: { Who: 'bob' } })).text, 'undefined', path);
+        assert.equal((await ada).text, 'ada', path);
+    }
+}));
+
+test('the first fetch of a service keeps its caller, and warns once of a bare URL', () => withRoutes({
+    open: { service: 'app', modules: ['bare'] },
+    safe: { service: 'app', modules: ['twice'], policies: { auth } },
+    closed: { service: 'app', modules: ['earlier', 'bare', 'later'], policies: { auth, ...credentials } },
+    last: { service: 'app', modules: ['bare'], policies: { auth } },
+}, async (gateway) => {
+    for (const path of ['/open', '/safe?bare', '/closed']) assert.equal((await gateway.proxy(path)).status, 200);
+    assert.deepEqual((await gateway.proxy('/closed')).json, ADA);
+    await gateway.proxy('/last');
+    await gateway.logged('route=last');
+    assert.deepEqual(gateway.log.match(/(?<=bare URL.*fetch\(url, request\).* )name=\w+ route=\w+/g), ['name=bare route=closed', 'name=bare route=last']);
+}));
+
+test('a first fetch of a service gives nothing once the program has responded', () => withRoutes({
     proxied: { service: 'app', modules: ['hasty'], policies: { auth, headers } },
     open: { service: 'app', modules: ['hasty'] },
     outer: { service: 'app', modules: ['hasty', 'relay'], policies: { auth } },
     plain: { service: 'app' },
-    local: { modules: ['hasty', 'name'], policies: { auth } },
-    late: { modules: ['silent', 'hasty', 'name'], policies: { auth } },
 }, async (gateway) => {
     async function resultOf(path, steps) {
         assert.equal((await gateway.proxy(`${path}?${steps}`)).text, 'private');
         return (await gateway.proxy(path)).text;
     }
-    for (const path of ['/proxied', '/outer', '/local', '/late'])
+    for (const path of ['/proxied', '/outer'])
         for (const steps of [0, 1, 3, 20]) assert.equal(await resultOf(path, steps), 'rejected', `${path} ${steps}`);
     assert.equal(await resultOf('/proxied', 'all'), ',gone');
     assert.equal(await resultOf('/open', 0), ',gone');
@@ -166,7 +195,7 @@ test('a bare URL has no client certificate, nor have its subrequests', async () 
     await withRoutes({
         direct: { service: 'app', modules: ['twice'], policies: { headers: { request: { set: { 'X-User': '{clientCert.subject}' } } } } },
         nested: { modules: ['twice', 'relay'] },
-        hasty: { modules: ['hasty', 'relay'] },
+        hasty: { service: 'app', modules: ['hasty', 'relay'] },
         plain: { service: 'app' },
     }, async (gateway) => {
         const origin = `https://127.0.0.1:${await tlsPortOf(gateway)}`;
