@@ -5,7 +5,10 @@ import { readNames, readRows } from './lists';
 import type { Job, Run } from './queue';
 
 const TIMES = 'tests/e2e/times.txt';
-const LOAD_MIN = 0.35; // a file that mostly waits needs its CPU time in bursts
+const { ASAN_OPTIONS, DGATE_SANITIZED } = process.env;
+// A file that mostly waits needs its CPU time in bursts. Sanitizers triple that time.
+const LOAD_MIN = DGATE_SANITIZED ? 0.6 : 0.35;
+const TIMEOUT_SECONDS = DGATE_SANITIZED ? 1800 : 600;
 const TYPICAL = { seconds: 5, cpuSeconds: 3 };
 // Hides the machine's CA settings, which each Node.js and gateway process would parse at its start.
 const WITHOUT_CAS = ['env', '-u', 'NODE_EXTRA_CA_CERTS', '-u', 'SSL_CERT_FILE'];
@@ -23,13 +26,12 @@ export function jobsOf(files: string[]): Job[] {
     const times = readTimes();
     const timed = readNames('tests/e2e/cpu-limits.txt');
     const timeOf = (file: string): typeof TYPICAL => times.get(file) ?? TYPICAL;
-    const { ASAN_OPTIONS, DGATE_SANITIZED } = process.env;
     return [...files].sort((a, b) => timeOf(b).seconds - timeOf(a).seconds).map((file) => ({
         name: file,
         command: [...(file.startsWith('tests/e2e/') ? WITHOUT_CAS : []), process.execPath, '--test-reporter=tap', file],
         mustPrint: /^# tests [1-9]/m, // a file that exits early, or has no test, does not
         load: timed.includes(file) ? 1 : Math.min(1, Math.max(LOAD_MIN, timeOf(file).cpuSeconds / timeOf(file).seconds)),
-        timeoutSeconds: 600,
+        timeoutSeconds: TIMEOUT_SECONDS,
         isTimed: timed.includes(file),
         // Sanitizer reports get the name of their test file.
         env: DGATE_SANITIZED ? { ASAN_OPTIONS: `${ASAN_OPTIONS}:log_path=${DGATE_SANITIZED}/${file.replaceAll('/', '_')}` } : undefined,
