@@ -159,7 +159,10 @@ static json_t *describe_module(const struct model_resource *r, struct str name)
     const bool is_program = handlers == NULL || json_text_has_name(handlers, STR("fetch"));
     const bool is_modifier = json_text_has_name(handlers, STR("requestModifier")) ||
                              json_text_has_name(candidates, STR("requestModifier"));
-    return json_integer((is_modifier ? GAP_SCOPE_MODIFIER : 0) |
+    const bool has_handler = json_text_has_name(handlers, STR("requestHandler"));
+    const unsigned known = (is_program || has_handler ? GAP_SCOPE_RESPONDS : 0) |
+                           (has_handler ? 0 : GAP_SCOPE_NO_HANDLER);
+    return json_integer((handlers != NULL ? known : 0) | (is_modifier ? GAP_SCOPE_MODIFIER : 0) |
                         (is_program ? GAP_SCOPE_PROGRAM : 0) |
                         (assigns_service(js) ? GAP_SCOPE_CHOOSES_SERVICE : 0));
 }

@@ -90,7 +90,10 @@ enum gap_scope_module {
     GAP_SCOPE_MODIFIER = 1,
     GAP_SCOPE_PROGRAM = 2,
     GAP_SCOPE_CHOOSES_SERVICE = 4,
-    GAP_SCOPE_WORKER = 8
+    GAP_SCOPE_WORKER = 8,
+    /* These two are set only if its handlers are known. */
+    GAP_SCOPE_RESPONDS = 16,  /* it is a program, or has a requestHandler */
+    GAP_SCOPE_NO_HANDLER = 32 /* it has no requestHandler */
 };
 unsigned gap_scope_module(struct gap_scope *s, const char *ns, const char *name);
 

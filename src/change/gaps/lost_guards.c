@@ -408,6 +408,38 @@ static bool precedes_worker(const struct gap_check *c, size_t index)
     return false;
 }
 
+/* Returns true if a module of the route is the namespace's or a guard. */
+static bool runs_first(const struct gap_check *c, const char *name)
+{
+    return guard_modules_has(c->route, name) ||
+           (c->scope->ns != NULL && model_strings_has(&c->scope->ns->modules, name) &&
+            !model_strings_has(&c->route->skip_modules, name));
+}
+
+static bool has_bit(const struct gap_check *c, const char *name, enum gap_scope_module bit)
+{
+    return (gap_scope_module(c->scope, c->route->ns, name) & bit) != 0;
+}
+
+/* A program runs before folders and llm if it precedes a handler or program, and follows no
+ * requestHandler (js/runtime/program_handlers.ts). */
+static bool runs_in_request_phase(const struct gap_check *c, size_t index)
+{
+    bool precedes_handler = false;
+    for (size_t i = 0; c->scope->ns != NULL && i < c->scope->ns->modules.n; i++) {
+        if (!has_bit(c, c->scope->ns->modules.v[i], GAP_SCOPE_NO_HANDLER))
+            return false;
+    }
+    for (size_t i = 0; i < c->route->modules.n; i++) {
+        const char *name = c->route->modules.v[i];
+        if (i > index && !runs_first(c, name))
+            precedes_handler |= has_bit(c, name, GAP_SCOPE_RESPONDS);
+        else if (!has_bit(c, name, GAP_SCOPE_NO_HANDLER))
+            return false;
+    }
+    return precedes_handler;
+}
+
 /* Returns a module that may be a guard, and that runs only after the responder. A program that
  * precedes nothing on any route is an application. */
 static const char *skipped_module(const struct gap_check *c, bool is_early, bool *is_program)
@@ -415,10 +447,7 @@ static const char *skipped_module(const struct gap_check *c, bool is_early, bool
     const struct model_route *r = c->route;
     for (size_t i = 0; i < r->modules.n; i++) {
         const char *name = r->modules.v[i];
-        if (c->scope->ns != NULL && model_strings_has(&c->scope->ns->modules, name) &&
-            !model_strings_has(&r->skip_modules, name))
-            continue;
-        if (guard_modules_has(r, name))
+        if (runs_first(c, name))
             continue;
         const unsigned kind = gap_scope_module(c->scope, r->ns, name);
         if ((kind & GAP_SCOPE_WORKER) != 0 && precedes_worker(c, i))
@@ -426,7 +455,8 @@ static const char *skipped_module(const struct gap_check *c, bool is_early, bool
         const bool is_modifier = (kind & GAP_SCOPE_MODIFIER) != 0 ||
                                  str_eq(str_of(name), str_of(gap_terms_guard_module(r, NULL)));
         *is_program = !is_modifier && (kind & GAP_SCOPE_PROGRAM) != 0 &&
-                      gap_scope_is_middleware(c->scope, name);
+                      gap_scope_is_middleware(c->scope, name) &&
+                      (is_early || !runs_in_request_phase(c, i));
         if (*is_program || (is_early && is_modifier))
             return name;
     }
