@@ -6,7 +6,7 @@ import type { Link } from "./chain";
 import { logLine } from "./console";
 import { Kind } from "./exports";
 import { receiverOf } from "./fields";
-import { host, Level, Redirect, Text } from "./host";
+import { host, Level, Redirect } from "./host";
 import type { Placement } from "./program_handlers";
 import type { Response } from "./web/response";
 
@@ -37,23 +37,26 @@ export function fetchRest(handle: number, position: number, call: Call): Promise
 // A shared queue or cache may make any other call for another request.
 const isFromClient = (handle: number, call: Call): boolean => call.owner === handle || receiverOf(call.headers) === handle;
 
-function isAnonymous(handle: number): boolean {
-    try {
-        return host.caller(handle) === "" && host.text(handle, Text.Certificate) === "";
-    } catch {
-        return false; // the client has disconnected, so its certificate is unknown
-    }
-}
+export const isFromOtherClient = (handle: number, call: Call): boolean => receiverOf(call.headers) !== 0 && !isFromClient(handle, call);
 
 const FIX = "pass the client's request, as in fetch(url, request)";
-const warned = new WeakSet<Placement>();
+
+function onceWarning(text: string): (placement: Placement) => void {
+    const warned = new WeakSet<Placement>();
+    return (placement) => {
+        if (!warned.has(placement)) logLine(Level.Warn, "", `fetch() of a bare URL ${text}: ${FIX}`);
+        warned.add(placement);
+    };
+}
+
+const warnOfIdentity = onceWarning("has the client's identity, even if a shared queue or cache calls it for another client");
+const warnOfAnonymous = onceWarning("has no caller, so later modules cannot check one");
 
 // Returns the result of the fetch that became the proxied request. Even a bare URL has the client's
 // identity there. If the program responds without waiting for it, it may have been for another request.
 export function checkProxiedFetch(handle: number, call: Call, placement: Placement, fetched: Promise<Response>, hasResponded: () => boolean): Promise<Response> {
-    if (isFromClient(handle, call) || isAnonymous(handle)) return fetched;
-    if (!warned.has(placement)) logLine(Level.Warn, "", `fetch() of a bare URL has the client's identity, even if a shared queue or cache calls it for another client: ${FIX}`);
-    warned.add(placement);
+    if (isFromClient(handle, call) || !host.hasIdentity(handle)) return fetched;
+    warnOfIdentity(placement);
     return fetched.then((response) => {
         if (hasResponded()) throw new TypeError(`the program responded before its first fetch() of a URL ended: ${FIX}`);
         return response;
@@ -63,7 +66,10 @@ export function checkProxiedFetch(handle: number, call: Call, placement: Placeme
 // Like fetchRest(), but anonymous unless the call is made from the client's request.
 export function continueRoute(handle: number, position: number, call: Call, placement: Placement): Promise<Response> {
     if (isFromClient(handle, call)) return fetchRest(handle, position, call);
-    if (placement.needsCaller && host.caller(handle) !== "") throw new TypeError(`fetch() of a bare URL has no caller, which a later guard, llm or mcp needs: ${FIX}`);
+    if (host.hasIdentity(handle)) {
+        if (placement.needsCaller) throw new TypeError(`fetch() of a bare URL has no caller, which a later module or policy may need: ${FIX}`);
+        if (placement.precedesModule) warnOfAnonymous(placement);
+    }
     return fetchRest(handle, position | ANONYMOUS, call);
 }
 

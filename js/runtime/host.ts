@@ -317,6 +317,7 @@ export interface Host {
     saveContinuation(handle: number, position: number, strippedLength: number, hasHandler: boolean): void;
     describeRoute(handle: number, name: string): string; // JSON
     caller(handle: number): string; // JSON; "": anonymous
+    hasIdentity(handle: number): boolean; // a caller or a client certificate
 
     publish(topic: string, data: Bytes, event: string | undefined, id: string | undefined, except: number): void;
     eventsOpen(handle: number, retryMs: number): number;

@@ -44,7 +44,8 @@ export interface Placement {
     readonly lastModifier: number; // the requestModifiers up to this module run before it
     readonly precedesHandler: boolean; // a later module has a requestHandler or is a program
     readonly precedesGuard: boolean;
-    readonly needsCaller: boolean; // a guard, llm or mcp follows
+    readonly precedesModule: boolean; // one of the user's
+    readonly needsCaller: boolean; // what follows may reject a caller that an anonymous fetch would hide
     readonly ownsFolder: boolean; // it is a Worker, and reaches the route's folder only through its assets
     readonly isAlwaysProxied: boolean; // each request that reaches it has a service
 }
@@ -230,6 +231,7 @@ const TO_ROUTE: ToService = {
     },
 };
 
+const isPolicy = (e: Loaded): boolean => e.name.startsWith("policies.");
 const isLlmOrMcp = (e: Loaded): boolean => /^policies\.(llm|mcp)$/.test(e.name);
 export const hasModifier = (e: Loaded): boolean => e.functions.has("requestModifier") || (e.isGuard && e.functions.has(GUARD_HANDLER));
 export const hasHandler = (e: Loaded): boolean => e.functions.has("requestHandler");
@@ -243,12 +245,17 @@ export function lastModifierOf(all: readonly Loaded[], hasService: boolean, stag
 // Returns the handlers that DGate calls for a program, which is one of all.
 export function programHandlers(program: Loaded, all: readonly Loaded[], hasService: boolean, isOfNamespace: boolean): Map<Kind, Handler> {
     const { module, name, options, assets } = program;
-    const precedesHandler = all.some((e) => e.module > module && (e.fetch !== undefined || hasHandler(e)));
-    const precedesGuard = all.some((e) => e.module > module && e.isGuard);
-    const needsCaller = precedesGuard || all.some((e) => e.module > module && isLlmOrMcp(e));
+    const later = all.filter((e) => e.module > module);
+    const lastModifier = Math.max(module, lastModifierOf(all, hasService, program.stage));
+    const precedesHandler = later.some((e) => e.fetch !== undefined || hasHandler(e));
+    const precedesModifier = later.some((e) => e.module > lastModifier && hasModifier(e) && !isPolicy(e));
+    const precedesGuard = later.some((e) => e.isGuard);
+    const precedesModule = !later.every(isPolicy);
+    // Before a service, released programs rely on anonymous fetches past other modules.
+    const needsCaller = precedesGuard || later.some(isLlmOrMcp) || (!hasService && (precedesHandler || precedesModifier));
     const followsHandler = all.some((e) => e.module <= module && hasHandler(e)); // which may reject requests
     const precedesAll = isOfNamespace || program.isGuard;
-    const placement = { module, lastModifier: Math.max(module, lastModifierOf(all, hasService, program.stage)), precedesHandler, precedesGuard, needsCaller, ownsFolder: assets !== undefined, isAlwaysProxied: hasService && !precedesAll };
+    const placement = { module, lastModifier, precedesHandler, precedesGuard, precedesModule, needsCaller, ownsFolder: assets !== undefined, isAlwaysProxied: hasService && !precedesAll };
     const fetch = assets?.place(program.fetch as AnyFunction, placement) ?? (program.fetch as AnyFunction);
     fetchHook.service = TO_ROUTE;
     if (hasService || precedesAll || (precedesHandler && !followsHandler)) return new Map(inRequestPhase(program, fetch, placement));

@@ -4,7 +4,7 @@
 
 import { isThenable, settled } from "./budget";
 import { send, type Call } from "./builtins/http";
-import { checkProxiedFetch, continueRoute, Parent, saveRest } from "./continuation";
+import { checkProxiedFetch, continueRoute, isFromOtherClient, Parent, saveRest } from "./continuation";
 import { currentContext, currentRequest, servedRequest, switchContext } from "./current";
 import type { AnyFunction } from "./exports";
 import { forward, originOf, servicePath } from "./forward";
@@ -191,7 +191,7 @@ export class ServiceCall {
         if (originOf(call.url) !== originOf(this.request.url)) return undefined;
         if (!this.#isOwn(call)) return this.#fetchSeparately(call);
         const isHead = call.method === "HEAD";
-        if (!this.#canForward || isHead !== (this.#method === "HEAD")) return this.#continue(call);
+        if (!this.#canForward || isHead !== (this.#method === "HEAD") || isFromOtherClient(this.#handle, call)) return this.#continue(call);
         if (this.#state.abortReason !== undefined) throw this.#state.abortReason;
         this.#isForwarded = true;
         void this.request.url; // cache the original URL and headers before they change

@@ -74,8 +74,20 @@ static JSValueRef caller(JSContextRef ctx, JSObjectRef function, JSObjectRef thi
     return jsvalue_text(ctx, r->x != NULL ? r->x->caller : str_of(r->caller));
 }
 
-const struct host_function host_route_functions[] = {{"routeOrigin", route_origin},
-                                                     {"describeRoute", describe_route},
-                                                     {"saveContinuation", save_continuation},
-                                                     {"caller", caller},
-                                                     {NULL, NULL}};
+/* hasIdentity(handle): true if the client has a caller or a certificate */
+static JSValueRef has_identity(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
+                               size_t argc, const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    const struct script_run *r = host_run_or_detached(ctx, argc, argv, exception);
+    if (r == NULL)
+        return JSValueMakeUndefined(ctx);
+    return JSValueMakeBoolean(ctx, r->x != NULL ? r->x->caller.len + r->x->certificate.len > 0
+                                                : r->caller != NULL || r->certificate != NULL);
+}
+
+const struct host_function host_route_functions[] = {
+    {"routeOrigin", route_origin},           {"describeRoute", describe_route},
+    {"saveContinuation", save_continuation}, {"caller", caller},
+    {"hasIdentity", has_identity},           {NULL, NULL}};

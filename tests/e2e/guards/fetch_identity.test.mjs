@@ -13,6 +13,8 @@ const SOURCES = {
     }`,
     later: 'export const requestModifier = (ctx) => void ctx.request().headers.set("X-Later", [ctx.caller()?.name, ctx.get("user")].join());',
     members: 'export const requestModifier = (ctx) => (ctx.caller() ? undefined : new Response("members only", { status: 403 }));',
+    ban: 'export const requestModifier = (ctx) => (ctx.caller() ? new Response("banned", { status: 403 }) : undefined);',
+    banning: 'export default { fetch: (request, env, ctx) => (ctx.caller() ? new Response("banned", { status: 403 }) : fetch(request)) };',
     sign: 'export const upstreamModifier = (ctx, request) => request.headers.set("X-Signed", "yes");',
     silent: 'export const requestHandler = () => {};',
     name: 'export const requestHandler = (ctx) => new Response(String(ctx.caller()?.name));',
@@ -41,7 +43,8 @@ const SOURCES = {
     queue: `const { promise: next, resolve: add } = Promise.withResolvers();
         export default { async fetch(request, env, ctx) {
             const { url } = request;
-            const task = () => fetch(url).then((response) => response.text());
+            const init = url.endsWith("?headers") ? { headers: new Headers(request.headers) } : {};
+            const task = () => fetch(url, init).then((response) => response.text());
             if (ctx.caller().name === "bob") return new Response(await new Promise((done) => add(() => task().then(done, (error) => done(error.message)))));
             if (url.endsWith("?waiting")) {
                 console.warn("waiting", new URL(url).pathname);
@@ -102,19 +105,19 @@ test('a bare URL has neither the identity nor the credentials that go with it', 
     assert.deepEqual(parsed(await gateway.proxy('/open?bare'))[1], { ...ANONYMOUS, ...CREDENTIALS, url: '/v2?bare' });
 }));
 
-test('handlers follow the same rule', () => withRoutes({
+test('before a handler, a bare URL fails', () => withRoutes({
     early: { modules: ['twice', 'name'], policies: { auth } },
     late: { modules: ['silent', 'twice', 'name'], policies: { auth } },
 }, async (gateway) => {
     for (const path of ['/early', '/late']) {
-        assert.deepEqual((await gateway.proxy(`${path}?bare`)).json, ['ada', 'undefined'], path);
+        assert.match((await gateway.proxy(`${path}?bare`)).json.join(), /^ada,.*has no caller/, path);
         assert.deepEqual((await gateway.proxy(`${path}?request`)).json, ['ada', 'ada'], path);
     }
 }));
 
 test('the Cache API does not share what copied headers may have made personal', () => withRoutes({
-    closed: { modules: ['twice', 'store'], policies: { auth } },
-    open: { modules: ['twice', 'store'] },
+    closed: { service: 'app', modules: ['twice', 'store'], policies: { auth } },
+    open: { service: 'app', modules: ['twice', 'store'] },
 }, async (gateway) => {
     assert.deepEqual((await gateway.proxy('/closed?built')).json, ['stored', 'not stored']);
     assert.deepEqual((await gateway.proxy('/open?built')).json, ['stored', 'stored']);
@@ -125,6 +128,7 @@ test('later checks of the caller fail closed', () => withRoutes({
     llm: { policies: { auth, llm: { models: { fast: [{ service: 'app' }] } } } },
 }, async (gateway) => {
     assert.equal((await gateway.proxy('/module?bare')).json[1], 'members only');
+    await gateway.logged(/later modules cannot check one.* name=twice route=module/);
     for (const [path, Host] of [['/llm', '127.0.0.1'], ['/', 'guarded.test']])
         assert.match((await gateway.proxy(`${path}?bare`, { headers: { Host } })).json[1], /has no caller.*fetch\(url, request\)/, Host);
 }, (url) => ({
@@ -154,9 +158,30 @@ test('without a service, a callback queue does not fetch for Bob as Ada, who has
     for (const path of ['/local', '/late']) {
         const ada = gateway.proxy(`${path}?waiting`);
         await gateway.logged(`waiting ${path}`);
-        assert.equal((await gateway.proxy(path, { headers: { Who: 'bob' } })).text, 'undefined', path);
+        assert.match((await gateway.proxy(path, { headers: { Who: 'bob' } })).text, /has no caller/, path);
         assert.equal((await ada).text, 'ada', path);
     }
+}));
+
+test("a fetch with Bob's headers does not become Ada's proxied request", () => withRoutes({
+    proxied: { service: 'app', modules: ['queue'], policies: { auth, headers } },
+}, async (gateway) => {
+    const ada = gateway.proxy('/proxied?waiting');
+    await gateway.logged('waiting /proxied');
+    const bob = await gateway.proxy('/proxied?headers', { headers: { Who: 'bob' } });
+    assert.deepEqual([bob.json.url, bob.json.user, (await ada).json.user], ['/proxied?headers', undefined, 'ada']);
+}));
+
+test('without a service, a bare URL does not hide a banned caller', () => withRoutes({
+    program: { modules: ['bare', 'banning', 'name'], policies: { auth } },
+    modifier: { modules: ['bare', 'ban', 'name'], policies: { auth } },
+    open: { modules: ['bare', 'banning', 'name'] },
+}, async (gateway) => {
+    for (const [path, Host, status] of [['/program', 'a', 500], ['/modifier', 'a', 403], ['/open', 'a', 200], ['/', 'guarded.test', 500], ['/', 'plain.test', 200]])
+        assert.equal((await gateway.proxy(path, { headers: { Host } })).status, status, Host + path);
+}, () => {
+    const site = { guard: 'bare', auth, policies: { respond: { text: 'in', afterValidation: true } } };
+    return { domains: [{ name: 'local', patterns: ['a'] }], sites: { 'http://guarded.test': { ...site, modules: ['ban'] }, 'http://plain.test': site } };
 }));
 
 test('the first fetch of a service keeps its caller, and warns once of a bare URL', () => withRoutes({
@@ -194,7 +219,8 @@ test('a bare URL has no client certificate, nor have its subrequests', async () 
     const { cert, key } = clients.issue(['ada']);
     await withRoutes({
         direct: { service: 'app', modules: ['twice'], policies: { headers: { request: { set: { 'X-User': '{clientCert.subject}' } } } } },
-        nested: { modules: ['twice', 'relay'] },
+        nested: { service: 'app', modules: ['twice', 'relay'] },
+        local: { modules: ['twice', 'relay'] },
         hasty: { service: 'app', modules: ['hasty', 'relay'] },
         plain: { service: 'app' },
     }, async (gateway) => {
@@ -203,6 +229,7 @@ test('a bare URL has no client certificate, nor have its subrequests', async () 
         assert.deepEqual(parsed(await get('/direct?bare')).map(({ user }) => user !== undefined), [true, false]);
         assert.deepEqual(parsed(await get('/direct?request')).map(({ user }) => user !== undefined), [true, true]);
         assert.deepEqual(parsed(await get('/nested?bare')).map(({ certificate }) => certificate !== undefined), [true, false]);
+        assert.match((await get('/local?bare')).json[1], /has no caller/);
         await get('/hasty?0');
         assert.equal((await get('/hasty')).text, 'rejected');
     }, () => ({
