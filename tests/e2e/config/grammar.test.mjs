@@ -9,7 +9,8 @@ import { cli } from '../lib/cli.mjs';
 import { Gateway, SERVER, withUpstream } from '../lib/gateway.mjs';
 
 const { fields, policies, keys } = describe('dgate-server');
-const gateway = new Gateway({ acme: { email: 'ops@example.test', directory: 'https://127.0.0.1:1/' } });
+const limits = { module_cpu_ms: undefined, module_cpu_burst_ms: undefined }; // the defaults, also under sanitizers
+const gateway = new Gateway({ limits, acme: { email: 'ops@example.test', directory: 'https://127.0.0.1:1/' } });
 const payload = Buffer.from('export const requestModifier = () => {};').toString('base64');
 const urls = ['http://127.0.0.1:1'];
 before(async () => {

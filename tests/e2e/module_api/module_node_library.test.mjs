@@ -261,7 +261,7 @@ async function deploy(name, source) {
 }
 
 before(async () => {
-    gateway = await new Gateway({ workers: 1 }).start();
+    gateway = await new Gateway({ workers: 1, limits: { module_heap_mb: undefined } }).start(); // the default, also under sanitizers
     await deploy('cases', `${programOf(Object.values(CASES).map((given) => [given].flat()[0]))}
         export default { fetch: async (request) => Response.json(await cases[request.url.split("?")[1]]()) };`);
 });

@@ -219,7 +219,7 @@ it("differs", () => expect({ a: 1 }).toStrictEqual({ a: 2 }));
     assert.match(found.differs.block, /to equal \{\\"a\\":2\}"/);
 });
 
-test('a test that passes a limit fails with it, and the run goes on', async () => {
+test('a test that passes a limit fails with it, and the run goes on', { skip: SANITIZED && 'it needs the usual speed' }, async () => {
     const source = `import { it } from "dgate/test";
 it("loops", () => { for (;;); });
 it("loops in promises", async () => { for (;;) await null; });

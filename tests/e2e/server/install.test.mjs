@@ -4,9 +4,10 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { appendFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
-import { BIN, temporaryDirectory } from '../lib/gateway.mjs';
+import { BIN, SANITIZED, temporaryDirectory } from '../lib/gateway.mjs';
 
 const PROGRAMS = ['dgate', 'dgate-cli', 'dgate-runtime', 'dgate-server'];
+const OPTIONS = { skip: SANITIZED && 'the sanitized build is not installed' };
 const SHARE = 'usr/local/share';
 
 const BUILD = BIN.endsWith('/fast/bin') ? join(BIN, '..') : process.env.DGATE_BUILD ?? 'build';
@@ -29,7 +30,7 @@ async function withInstalled(fn) {
     }
 }
 
-test('make install puts everything in its place, and make uninstall removes it but for the configuration', () => withInstalled((root) => {
+test('make install puts everything in its place, and make uninstall removes it but for the configuration', OPTIONS, () => withInstalled((root) => {
     assert.deepEqual(filesBelow(root).sort(), [
         'etc/dgate/config.yaml',
         ...PROGRAMS.map((name) => `usr/local/bin/${name}`),
@@ -53,7 +54,7 @@ test('make install puts everything in its place, and make uninstall removes it b
     assert.deepEqual(filesBelow(root), ['etc/dgate/config.yaml']);
 }));
 
-test('the unit names the program and the configuration where they are, and systemd accepts it', (t) => withInstalled((root) => {
+test('the unit names the program and the configuration where they are, and systemd accepts it', OPTIONS, (t) => withInstalled((root) => {
     const text = readFileSync(join(root, 'usr/local/lib/systemd/system/dgate.service'), 'utf8');
     assert.match(text, /^ExecStart=\/usr\/local\/bin\/dgate-server -c \/etc\/dgate\/config.yaml$/m);
     assert.match(text, /^ExecReload=\/usr\/local\/bin\/dgate reload -c \/etc\/dgate\/config.yaml$/m);
@@ -64,7 +65,7 @@ test('the unit names the program and the configuration where they are, and syste
     assert.equal(verify.stderr, '');
 }));
 
-test('manual pages and completions have every option that --help shows', () => withInstalled((root) => {
+test('manual pages and completions have every option that --help shows', OPTIONS, () => withInstalled((root) => {
     for (const [program, page] of [['dgate-server', 'man8/dgate-server.8'], ['dgate-runtime', 'man1/dgate-runtime.1']]) {
         const commands = program === 'dgate-runtime' ? ['init', 'test', 'check', 'run', 'bench'] : [''];
         const manual = readFileSync(join(root, SHARE, 'man', page), 'utf8').replace(/\\-/g, '-');
@@ -88,7 +89,7 @@ test('manual pages and completions have every option that --help shows', () => w
     assert.match(keys, /^\\fBproxy\.port\\fR \(0 to 65535; default \\fB80\\fR\)$/m);
 }));
 
-test('the SBOM has what the programs load and carry, with versions and licences', () => withInstalled((root) => {
+test('the SBOM has what the programs load and carry, with versions and licences', OPTIONS, () => withInstalled((root) => {
     const sbom = JSON.parse(readFileSync(join(root, SHARE, 'doc/dgate/sbom.cdx.json'), 'utf8'));
     assert.deepEqual([sbom.bomFormat, sbom.metadata.component.name], ['CycloneDX', 'dgate']);
     const version = Object.fromEntries(sbom.components.map((c) => [c.purl.replace(/@[^@]*$/, ''), c.version]));

@@ -7,7 +7,7 @@ import test from 'node:test';
 import { boundLocally, libraryCopy, renamed, withoutEffect } from '../lib/altered_library.mjs';
 import { cli } from '../lib/cli.mjs';
 import { settled, withServers } from '../lib/cluster.mjs';
-import { BIN, until, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { BIN, SANITIZED, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { Load } from '../lib/load.mjs';
 import { signalAndWait } from '../lib/store_folder.mjs';
 
@@ -58,7 +58,7 @@ test('an unaltered copy passes', (t) => {
     assert.equal(status, 0, stderr);
 });
 
-test('the installed library passes without the JIT compiler, and with limited address space', (t) => {
+test('the installed library passes without the JIT compiler, and with limited address space', { skip: SANITIZED && 'ASan changes how memory is used' }, (t) => {
     const { dir } = libraryCopy(t);
     spawnSync('cc', ['-DDENY_MAIN', 'tests/e2e/shim/deny_executable_memory.c', '-o', join(dir, 'deny')]);
     for (const [program, ...args] of [[join(dir, 'deny')], ['env', 'JSC_useJIT=0'], ['prlimit', `--as=${16 * 2 ** 30}`]]) {

@@ -5,7 +5,7 @@ import http2 from 'node:http2';
 import { once } from 'node:events';
 import { describe, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { until, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { SANITIZED, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { metrics } from '../lib/metrics.mjs';
 
 const KIB = 1024;
@@ -398,7 +398,7 @@ describe('bodies that a program reads as a whole', { concurrency: 3 }, () => {
     });
 });
 
-test('json() waits until the heap has room for the values', () =>
+test('json() waits until the heap has room for the values', { skip: SANITIZED && 'ASan changes how memory is used' }, () =>
     withGateway({ workers: 1, limits: { module_heap_mb: 76, body_memory: 64 * MIB, body_wait_ms: 60000 } }, async (g) => {
         await g.module('m', `let held = 0;
             export default { async fetch(request) {

@@ -2,13 +2,14 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { until, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { SANITIZED, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { metrics } from '../lib/metrics.mjs';
 import { addNamespace } from '../lib/overload.mjs';
 
 const LENGTH = 50000;
 const BODY = JSON.stringify(Array.from({ length: LENGTH }, () => ({ v: [0] })));
 const AT_ONCE = 4; // such bodies in half of 64 MiB
+const FILLS_HEAP = { skip: SANITIZED && 'ASan changes how memory is used' };
 const times = (count, fn) => Array.from({ length: count }, fn);
 const shortages = async (g, result) => (await metrics(g)).value('dgate_body_memory_shortages_total', `result="${result}"`);
 const post = (g, path, options) => g.proxy(path, { method: 'POST', body: BODY, agent: false, timeout: 60000, ...options });
@@ -64,14 +65,14 @@ async function overlap(g, up, send) {
     await assertServed(responses);
 }
 
-test('every way to parse a body waits for room in the heap', (t) => withModules({}, async (g, up) => {
+test('every way to parse a body waits for room in the heap', FILLS_HEAP, (t) => withModules({}, async (g, up) => {
     for (const [i, [way, [sources, service]]] of Object.entries(WAYS).entries()) {
         await up.route(`m${i}-`, sources, service);
         await t.test(way, () => overlap(g, up, () => post(g, `/m${i}-`)));
     }
 }));
 
-test('a wait ends with 503; small bodies and other namespaces pass', () => withModules({ body_wait_ms: 50 }, async (g, up) => {
+test('a wait ends with 503; small bodies and other namespaces pass', FILLS_HEAP, () => withModules({ body_wait_ms: 50 }, async (g, up) => {
     const ways = [...Object.values(WAYS), [[program('await request.json()')]], [[handler('requestHandler', 'ctx.request().members(["list"])')]]];
     for (const [i, [sources, service]] of ways.entries()) await up.route(`m${i}-`, sources, service);
     await up.route('small', ['export const requestHandler = (ctx) => Response.json(ctx.request().readJson());']);
@@ -94,7 +95,7 @@ test('a wait ends with 503; small bodies and other namespaces pass', () => withM
     await assertServed([post(g, '/m0-')]);
 }));
 
-test('bodies that the module has dropped make room', () => withModules({}, async (g, up) => {
+test('bodies that the module has dropped make room', FILLS_HEAP, () => withModules({}, async (g, up) => {
     const count = `await fetch(UP + '/list').then((response) => response.json()).then((list) => list.length)`;
     await up.route('pages', [`export const requestHandler = async () => {
         const lengths = [${count}, ${count}];
@@ -112,7 +113,7 @@ const SECONDS = {
     'two bodies at once': 'await Promise.all([0, 1].map(async () => (await fetch(UP + "/list")).json()))',
     'a subrequest that parses': 'await ctx.fetchRoute("/child")',
 };
-test('requests that fill the share do not wait for each other', (t) => withModules({}, async (g, up) => {
+test('requests that fill the share do not wait for each other', FILLS_HEAP, (t) => withModules({}, async (g, up) => {
     await up.route('child', [program(FETCHED)]);
     for (const [i, [what, second]] of Object.entries(SECONDS).entries()) {
         await up.route(`m${i}-`, [`export const requestHandler = async (ctx) => {
@@ -141,7 +142,7 @@ test('clients that leave while they wait or hold room release it', () => withMod
     await assertServed(times(AT_ONCE, () => post(g, '/m')));
 }));
 
-test('parses of any size leave room for what a neighbour retains', (t) => withModules({}, async (g, up) => {
+test('parses of any size leave room for what a neighbour retains', FILLS_HEAP, (t) => withModules({}, async (g, up) => {
     await addNamespace(g, 'k');
     await up.route('keep', [`let kept, calls = 0;
         export const requestHandler = () => ((kept ??= new Uint8Array(36 << 20).fill(1)), Response.json(++calls));`], undefined, 'k');
