@@ -397,12 +397,17 @@ bool lost_guards_method(struct gap_check *c)
 
 /* --- the responder runs first --- */
 
+static bool has_bit(const struct gap_check *c, const char *name, enum gap_scope_module bit)
+{
+    return (gap_scope_module(c->scope, c->route->ns, name) & bit) != 0;
+}
+
 /* A Worker that precedes another is usually the target of its service binding. */
 static bool precedes_worker(const struct gap_check *c, size_t index)
 {
     const struct model_route *r = c->route;
     for (size_t i = index + 1; i < r->modules.n; i++) {
-        if ((gap_scope_module(c->scope, r->ns, r->modules.v[i]) & GAP_SCOPE_WORKER) != 0)
+        if (has_bit(c, r->modules.v[i], GAP_SCOPE_WORKER))
             return true;
     }
     return false;
@@ -414,11 +419,6 @@ static bool runs_first(const struct gap_check *c, const char *name)
     return guard_modules_has(c->route, name) ||
            (c->scope->ns != NULL && model_strings_has(&c->scope->ns->modules, name) &&
             !model_strings_has(&c->route->skip_modules, name));
-}
-
-static bool has_bit(const struct gap_check *c, const char *name, enum gap_scope_module bit)
-{
-    return (gap_scope_module(c->scope, c->route->ns, name) & bit) != 0;
 }
 
 /* A program runs before folders and llm if it precedes a handler or program, and follows no
