@@ -151,7 +151,7 @@ for (const query of ['', '?cached']) {
     }));
 }
 
-test('without a service, a callback queue does not fetch for Bob as Ada, who has yet to fetch', () => withRoutes({
+test('without a service, a callback queue does not fetch for Bob as Ada before her first fetch', () => withRoutes({
     local: { modules: ['queue', 'name'], policies: { auth } },
     late: { modules: ['silent', 'queue', 'name'], policies: { auth } },
 }, async (gateway) => {
@@ -197,9 +197,11 @@ test('the first fetch of a service keeps its caller, and warns once of a bare UR
     assert.deepEqual(gateway.log.match(/(?<=bare URL.*fetch\(url, request\).* )name=\w+ route=\w+/g), ['name=bare route=closed', 'name=bare route=last']);
 }));
 
-test('a first fetch of a service gives nothing once the program has responded', () => withRoutes({
+test('a first fetch gives nothing once the program has responded', () => withRoutes({
     proxied: { service: 'app', modules: ['hasty'], policies: { auth, headers } },
     open: { service: 'app', modules: ['hasty'] },
+    local: { modules: ['hasty', 'name'], policies: { auth } },
+    late: { modules: ['silent', 'hasty', 'name'], policies: { auth } },
     outer: { service: 'app', modules: ['hasty', 'relay'], policies: { auth } },
     plain: { service: 'app' },
 }, async (gateway) => {
@@ -207,7 +209,7 @@ test('a first fetch of a service gives nothing once the program has responded', 
         assert.equal((await gateway.proxy(`${path}?${steps}`)).text, 'private');
         return (await gateway.proxy(path)).text;
     }
-    for (const path of ['/proxied', '/outer'])
+    for (const path of ['/proxied', '/outer', '/local', '/late'])
         for (const steps of [0, 1, 3, 20]) assert.equal(await resultOf(path, steps), 'rejected', `${path} ${steps}`);
     assert.equal(await resultOf('/proxied', 'all'), ',gone');
     assert.equal(await resultOf('/open', 0), ',gone');
