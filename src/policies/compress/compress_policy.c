@@ -55,6 +55,9 @@ static void on_flush(struct proxy_request *r, struct proxy_filter *f)
 {
     struct compress_filter *c = container_of(f, struct compress_filter, filter);
     compress_chunk(r, c, STR(""), COMPRESSOR_END);
+    /* The next response reuses this memory while it is in the CPU cache. */
+    compressor_destroy(c->compressor);
+    c->compressor = NULL;
     if (c->variants != NULL && r->response.sent == r->response.body.len)
         c->variants->store(r);
 }
