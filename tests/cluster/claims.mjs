@@ -25,11 +25,14 @@ export async function changeSecret(node) {
 }
 
 // Such a node rejects requests until it has caught up.
-export const startedBehind = (node) => node.log.includes('later changes, and there is no quorum');
+const startedBehind = (node) => node.log.includes('later changes, and there is no quorum');
+// Such a node serves, but stalls if it learns of later changes before it has a quorum.
+const startedWithLastState = (node) => node.log.includes('no quorum: serving');
+export const startedWithoutQuorum = (node) => startedBehind(node) || startedWithLastState(node);
 
 // A node that has just become ready has all earlier changes, unless it says that it found no quorum.
 export async function assertCurrent(node) {
-    if (node.log.includes('no quorum: serving')) return;
+    if (startedWithLastState(node)) return;
     const text = await served(node);
     const isRejected = startedBehind(node) && text.includes('this node is out of date');
     if (!isRejected) assert.equal(text, secret, `${node.name} is ready with an old state`);

@@ -7,19 +7,29 @@ import { writeFileSync } from 'node:fs';
 import { setTimeout as rest } from 'node:timers/promises';
 import { until } from '../e2e/lib/gateway.mjs';
 import { wipeDisk } from '../e2e/lib/operator_actions.mjs';
-import { startedBehind } from './claims.mjs';
+import { startedWithoutQuorum } from './claims.mjs';
 import { eventually, TIMEOUT_MS } from './nodes.mjs';
 
 export const all = (nodes, fn) => Promise.all(nodes.map(fn));
 export const minority = (nodes) => nodes.slice(0, (nodes.length - 1) / 2);
 export const majority = (nodes) => nodes.slice(0, (nodes.length + 1) / 2);
 
+// The node may respond with state_unavailable until it has a quorum and has caught up.
+async function catchUp(node) {
+    node.mayStall = true;
+    await eventually(`${node.name} has caught up`, async () => {
+        const { status, json } = await node.admin('GET', '/readyz');
+        return status === 200 && json.can_write && (await node.proxy('/proxied')).status === 200;
+    });
+    node.mayStall = false;
+}
+
 // The proxies of these nodes may be unavailable meanwhile. All others must respond, whatever the fault.
 export async function whileDown(nodes, fn) {
     for (const node of nodes) node.outages++;
     await fn();
-    await all(nodes.filter(startedBehind), (node) => eventually(`${node.name} has caught up`, async () => (await node.proxy('/proxied')).status === 200));
     for (const node of nodes) node.outages++;
+    await all(nodes.filter(startedWithoutQuorum), catchUp);
 }
 
 const kill = (nodes, hold) => whileDown(nodes, async () => {
@@ -65,11 +75,7 @@ async function fullDisk([node, other], hold) {
     await hold();
     node.host.disk.free();
     while (count > 0) await other.admin('DELETE', `/api/v1/document/default/ballast/ballast${--count}`);
-    await until(`${node.name} serves again`, async () => {
-        const { status, json } = await node.admin('GET', '/readyz');
-        return status === 200 && json.can_write && (await node.proxy('/proxied')).status === 200;
-    }, TIMEOUT_MS);
-    node.mayStall = false;
+    await catchUp(node);
 }
 
 // Lasts until the others have replaced the missed log entries with a snapshot.
