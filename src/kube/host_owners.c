@@ -1,6 +1,7 @@
 /* A hash of the host selects one of the records, because a ConfigMap holds only 1 MiB. Each has a
- * node, to which hosts post their line "HOST NAMESPACE". Its result is the stored text. A line
- * "HOST,NAMESPACE,WIDER_NAMESPACE later" or "... first" is a verdict of host_owners_is_later(). */
+ * node, to which hosts post their line "HOST NAMESPACE". Its result is the stored text, or NULL
+ * until that is fetched. A line "HOST,NAMESPACE,WIDER_NAMESPACE later" or "... first" is a verdict
+ * of host_owners_is_later(). */
 #include "kube/host_owners.h"
 
 #include "base/buf.h"
@@ -71,6 +72,11 @@ const char *host_owners_choose(struct kube_run *t, const char *host, const json_
     return owner;
 }
 
+static bool is_fetched(struct kube_run *t, struct host_owners_claim claim)
+{
+    return kube_run_result(t, record_of(t, claim.host)) != NULL;
+}
+
 static bool is_recorded(struct kube_run *t, struct host_owners_claim claim)
 {
     return strcmp(recorded_owner(t, record_of(t, claim.host), claim.host), claim.ns) == 0;
@@ -93,12 +99,14 @@ bool host_owners_is_later(struct kube_run *t, struct host_owners_claim own,
     const char *verdict = recorded_owner(t, record, pair);
     if (verdict[0] == '\0')
         verdict = kube_json_text(last, "");
-    if (verdict[0] == '\0' && is_recorded(t, own) != is_recorded(t, wide))
+    /* The records arrive one by one. Without both, the verdict by age is provisional. */
+    const bool is_final = verdict[0] != '\0' || (is_fetched(t, own) && is_fetched(t, wide));
+    if (verdict[0] == '\0' && is_final && is_recorded(t, own) != is_recorded(t, wide))
         verdict = is_recorded(t, own) ? "first" : "later";
-    if (verdict[0] != '\0')
-        kube_json_set_text(kube_json_object_in(result, "verdicts"), pair, verdict);
-    else /* not kept, because the records may not be fetched yet */
+    if (verdict[0] == '\0')
         verdict = is_older(own.age, wide.age) ? "first" : "later";
+    if (is_final)
+        kube_json_set_text(kube_json_object_in(result, "verdicts"), pair, verdict);
     kube_run_post(t, record, json_sprintf("%s %s\n", pair, verdict));
     return strcmp(verdict, "first") != 0;
 }
@@ -143,23 +151,37 @@ void host_owners_add_guests(struct kube_run *t, const char *host, const json_t *
         add_groups(t, kube_run_format(t, "*%s", dot), owner, result);
 }
 
+static struct kube_key config_map_of(struct kube_key record)
+{
+    return KUBE_KEY(KUBE_CONFIG_MAP, record.ns, record.name);
+}
+
+/* Until then, a write could replace unread owners, or store a provisional verdict. */
+static bool are_all_known(struct kube_run *t)
+{
+    unsigned known = 0;
+    for (unsigned i = 0; i < RECORDS; i++)
+        known += kube_run_is_known(t, config_map_of(record_key(t, i)));
+    return known == RECORDS;
+}
+
 static void translate(struct kube_run *t, const json_t *object)
 {
     const struct kube_key key = kube_run_key(t);
-    const char *stored =
-        kube_json_text(kube_run_get(t, KUBE_KEY(KUBE_CONFIG_MAP, key.ns, key.name)), "data.owners");
+    const char *stored = kube_json_text(kube_run_get(t, config_map_of(key)), "data.owners");
     struct buf text;
     (void)object;
     buf_init(&text, TEXT_MAX);
     kube_json_each (line, kube_run_posts(t, key))
         (void)!buf_add(&text, json_text_str(line)); /* hosts beyond the limit go by age */
-    if (!str_eq(buf_str(&text), str_of(stored))) {
+    if (are_all_known(t) && !str_eq(buf_str(&text), str_of(stored))) {
         kube_run_own_object(t, json_pack("{s:s, s:s, s:{s:s, s:s}, s:{s:o}}", "apiVersion", "v1",
                                          "kind", "ConfigMap", "metadata", "namespace", key.ns,
                                          "name", key.name, "data", "owners",
                                          json_text_string(buf_str(&text))));
     }
-    kube_run_set_result(t, json_string(stored));
+    if (kube_run_is_known(t, config_map_of(key)))
+        kube_run_set_result(t, json_string(stored));
     buf_finish(&text);
 }
 

@@ -11,7 +11,7 @@
 #include "kube/kube_kind.h"
 
 /* The parts of a node that can be read. */
-enum { KUBE_GRAPH_OBJECT = 1, KUBE_GRAPH_RESULT = 2, KUBE_GRAPH_POSTS = 4 };
+enum { KUBE_GRAPH_OBJECT = 1, KUBE_GRAPH_RESULT = 2, KUBE_GRAPH_POSTS = 4, KUBE_GRAPH_KNOWN = 8 };
 
 struct kube_edge;
 
@@ -34,6 +34,7 @@ struct kube_node {
     bool is_translated : 1;
     bool is_listed : 1;
     bool is_awaited : 1; /* its first fetch has not ended */
+    bool is_known : 1;   /* a fetch has succeeded */
     bool is_fetching : 1;
     bool is_outdated : 1; /* it has changed during the fetch */
     bool has_failed : 1;

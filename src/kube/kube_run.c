@@ -95,15 +95,28 @@ static const json_t *object_of(struct kube_run *t, const struct kube_node *n)
     return n->object != NULL ? kube_run_hold(t, json_text_parse(str_of(n->object), NULL)) : NULL;
 }
 
-const json_t *kube_run_get(struct kube_run *t, struct kube_key key)
+/* Returns NULL for an object that cannot exist. */
+static const struct kube_node *read_node(struct kube_run *t, struct kube_key key, unsigned part)
 {
     /* Such a name would change the path of the fetch. */
     if (kube_kind_of(key.kind)->is_fetched &&
         (!kube_name_is_valid(key.ns) || !kube_name_is_valid(key.name)))
         return NULL;
     struct kube_node *n = kube_graph_get(&t->state->graph, key);
-    depend(t, n, KUBE_GRAPH_OBJECT);
-    return object_of(t, n);
+    depend(t, n, part);
+    return n;
+}
+
+const json_t *kube_run_get(struct kube_run *t, struct kube_key key)
+{
+    const struct kube_node *n = read_node(t, key, KUBE_GRAPH_OBJECT);
+    return n != NULL ? object_of(t, n) : NULL;
+}
+
+bool kube_run_is_known(struct kube_run *t, struct kube_key key)
+{
+    const struct kube_node *n = read_node(t, key, KUBE_GRAPH_KNOWN);
+    return n == NULL || n->is_known;
 }
 
 const char *kube_run_version(struct kube_run *t, enum kube_kind_id kind)

@@ -32,6 +32,10 @@ const struct kube_options *kube_run_options(const struct kube_run *t);
  * creationTimestamp. Secrets and ConfigMaps are fetched before the run's outcome is used. */
 const json_t *kube_run_get(struct kube_run *t, struct kube_key key);
 
+/* Returns false until a fetch of this Secret or ConfigMap succeeds. It only seems absent until
+ * then, so nothing that lasts may follow from that. */
+bool kube_run_is_known(struct kube_run *t, struct kube_key key);
+
 /* Returns the version in which the API server serves a watched kind. It may be an unknown one. */
 const char *kube_run_version(struct kube_run *t, enum kube_kind_id kind);
 

@@ -222,7 +222,11 @@ static struct kube_node *end_fetch(struct kube_state *s, struct kube_key key, bo
 
 void kube_state_fetched(struct kube_state *s, struct kube_key key, const json_t *object)
 {
-    set_object(s, end_fetch(s, key, false), json_is_object(object) ? object : NULL);
+    struct kube_node *n = end_fetch(s, key, false);
+    if (!n->is_known)
+        kube_graph_mark_readers(&s->graph, n, KUBE_GRAPH_KNOWN);
+    n->is_known = true;
+    set_object(s, n, json_is_object(object) ? object : NULL);
 }
 
 void kube_state_fetch_failed(struct kube_state *s, struct kube_key key)

@@ -24,7 +24,14 @@ const ask = async (host, path = '/') => (await request(`http://${pod.address}:${
 const serves = (host, expected, path) => until(`${expected} serves ${host}`, async () => (await ask(host, path)) === expected, 30000);
 const hasEvent = (name, reason, text = /./) => until(`${name} has ${reason}`,
     () => api.list('Event').some((e) => e.involvedObject.name === name && e.reason === reason && text.test(e.message)), 30000);
-const isRecorded = (line) => until(`"${line}" is recorded`, () => api.list('ConfigMap').some((each) => each.data.owners.split('\n').includes(line)), 30000);
+const recordOf = (line) => api.list('ConfigMap').find((each) => each.data.owners.split('\n').includes(line))?.metadata.name;
+const isRecorded = (line) => until(`"${line}" is recorded`, () => recordOf(line), 30000);
+
+// The record's next fetch fails, so it arrives after the others.
+function delayRecord(line) {
+    let failures = 0;
+    api.intercept = (call, response) => call.name === recordOf(line) && failures++ === 0 && api.fail(call, response, 503, { 'Retry-After': '1' });
+}
 
 async function takers() {
     const findings = (await pod.admin('GET', '/api/v1/doctor')).json.data;
@@ -63,8 +70,8 @@ test('a takeover is served, with an Event and a finding', async () => {
 });
 
 test('the option rejects it, until the other namespace agrees', async () => {
-    for (const line of ['* shop', '*.shop.test shop', 'own.shop.test shop']) await isRecorded(line);
-    await restartRejecting();
+    for (const line of ['* shop', '*.shop.test shop', 'own.shop.test shop', 'pay.shop.test blog']) await isRecorded(line);
+    await restartRejecting(() => delayRecord('*.shop.test shop'));
     assert.deepEqual([await ask('pay.shop.test'), await ask('blog.test'), await ask('x.test', '/login')], ['shop', 'shop', 'shop']);
     assert.equal(await ask('a.shared.test'), 'blog');
     await hasEvent('below', 'HostTakeoverRejected');

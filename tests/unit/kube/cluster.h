@@ -21,9 +21,10 @@ struct cluster {
     json_t *resources; /* by "route shop/NAME" or "listener NAME", as stored */
     json_t *events;    /* "HTTPRoute shop/orders: REASON" */
     json_t *writes;    /* of Services and ConfigMaps: [namespace, name, desired or null] */
-    const char *rejected; /* the write path rejects the resources whose JSON has this text */
-    bool is_follower;     /* it writes no objects */
-    size_t changes;       /* resources that were put or deleted */
+    const char *rejected;   /* the write path rejects the resources whose JSON has this text */
+    const char *unreadable; /* fetches of the objects with this name fail */
+    bool is_follower;       /* it writes no objects */
+    size_t changes;         /* resources that were put or deleted */
     size_t fetches;
     int version;
 };
@@ -237,8 +238,12 @@ static inline void cluster_settle(struct cluster *c)
         char id[CLUSTER_ID_SIZE];
         struct kube_key key;
         assert(round < CLUSTER_ROUNDS_MAX);
-        for (; kube_state_next_fetch(c->state, &key); c->fetches++)
-            kube_state_fetched(c->state, key, json_object_get(c->objects, cluster_id(key, id)));
+        for (; kube_state_next_fetch(c->state, &key); c->fetches++) {
+            if (c->unreadable != NULL && strcmp(key.name, c->unreadable) == 0)
+                kube_state_fetch_failed(c->state, key);
+            else
+                kube_state_fetched(c->state, key, json_object_get(c->objects, cluster_id(key, id)));
+        }
         if (!kube_state_is_dirty(c->state))
             return;
         const struct kube_batch *batch = kube_state_run(c->state);

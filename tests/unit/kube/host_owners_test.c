@@ -1,0 +1,120 @@
+/* Takeover verdicts do not depend on the order in which a pod gets the owner records. */
+#include "kube/gateway/fixture.h"
+
+#define INGRESS(ns, age, host)                                                                     \
+    "- {kind: Ingress, metadata: {name: i, namespace: " ns ", creationTimestamp: '" age "'}, "     \
+    "spec: {ingressClassName: dgate, rules: [{host: '" host "', http: {paths: [{path: /, "         \
+    "pathType: Prefix, backend: {service: {name: a, port: {number: 80}}}}]}}]}}\n"
+#define SET(ns, age, host)                                                                         \
+    "- {kind: ListenerSet, metadata: {name: s, namespace: " ns ", creationTimestamp: '" age "'}, " \
+    "spec: {parentRef: {name: main, namespace: shop}, listeners: [{name: l, port: 80, protocol: "  \
+    "HTTP, hostname: '" host "'}]}}\n"
+#define WIDE_INGRESS INGRESS("shop", "2", "*.b.test")
+#define WIDE_SET                                                                                   \
+    "- {kind: Gateway, metadata: {name: main}, spec: {gatewayClassName: dgate, allowedListeners: " \
+    "{namespaces: {from: All}}, listeners: [{name: l, port: 80, protocol: HTTP}]}}\n" SET(         \
+        "shop", "2", "*.b.test")
+#define ROUTE    "route blog/ingress:i:0: "
+#define LISTENER "listener listenerset:blog:s:l: "
+
+enum { RECORDS = 16 };
+
+struct history {
+    bool rejects;       /* the option on the first pod */
+    const char *before; /* the objects that the first pod gets */
+    const char *after;  /* those that come while no pod runs */
+    const char *expected;
+};
+
+static void start_rejecting_pod(struct cluster *c)
+{
+    const char *id = NULL;
+    json_t *object = NULL;
+    kube_state_destroy(c->state);
+    (void)json_object_clear(c->resources);
+    c->options.rejects_takeovers = true;
+    c->state = kube_state_create(&c->options);
+    json_object_foreach(c->objects, id, object)
+    {
+        struct kube_key key;
+        assert_true(cluster_key_of(object, &key));
+        kube_state_put(c->state, key.kind, object);
+    }
+}
+
+/* The fetches of one record fail for a while: from the pod's start, or after its first run. */
+static void check(const struct history *h, unsigned late, bool at_start)
+{
+    char name[32];
+    struct cluster c;
+    (void)snprintf(name, sizeof(name), "dgate-hosts-%u", late);
+    fixture_init(&c);
+    c.options.rejects_takeovers = h->rejects;
+    cluster_apply(&c, h->before);
+    start_rejecting_pod(&c);
+    if (!at_start)
+        cluster_settle(&c);
+    c.unreadable = name;
+    cluster_apply(&c, h->after);
+    assert_true(at_start || cluster_matches(&c, h->expected));
+    c.unreadable = NULL;
+    kube_state_retry_fetches(c.state);
+    cluster_settle(&c);
+    assert_true(cluster_matches(&c, h->expected));
+    start_rejecting_pod(&c);
+    cluster_settle(&c);
+    assert_true(cluster_matches(&c, h->expected));
+    cluster_finish(&c);
+}
+
+static void check_all(const struct history *rows, size_t count, bool at_start)
+{
+    for (size_t i = 0; i < count; i++) {
+        for (unsigned late = 0; late < RECORDS; late++)
+            check(&rows[i], late, at_start);
+    }
+}
+
+static void test_age_decides_when_the_option_is_turned_on(void **state)
+{
+    static const struct history rows[] = {
+        {false, WIDE_INGRESS INGRESS("blog", "3", "a.b.test"), "[]", ROUTE "null"},
+        {false, WIDE_INGRESS INGRESS("blog", "1", "a.b.test"), "[]", ROUTE "{}"},
+    };
+    (void)state;
+    check_all(rows, ARRAY_LEN(rows), true);
+}
+
+static void test_an_unread_record_keeps_its_hosts(void **state)
+{
+    static const struct history rows[] = {
+        {true, WIDE_INGRESS, INGRESS("blog", "1", "a.b.test"), ROUTE "null"},
+        {true, WIDE_INGRESS, INGRESS("blog", "1", "*.b.test"), ROUTE "null"},
+        {true, INGRESS("blog", "3", "a.b.test"), WIDE_INGRESS, ROUTE "{}"},
+        {true, WIDE_SET, SET("blog", "1", "a.b.test"), LISTENER "null"},
+    };
+    (void)state;
+    check_all(rows, ARRAY_LEN(rows), true);
+}
+
+static void test_age_decides_between_two_new_hosts(void **state)
+{
+    static const struct history rows[] = {
+        {true, INGRESS("news", "1", "news.test"), WIDE_INGRESS INGRESS("blog", "1", "a.b.test"),
+         ROUTE "{}"},
+        {true, INGRESS("news", "1", "news.test"), WIDE_INGRESS INGRESS("blog", "3", "a.b.test"),
+         ROUTE "null"},
+    };
+    (void)state;
+    check_all(rows, ARRAY_LEN(rows), false);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_age_decides_when_the_option_is_turned_on),
+        cmocka_unit_test(test_an_unread_record_keeps_its_hosts),
+        cmocka_unit_test(test_age_decides_between_two_new_hosts),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
