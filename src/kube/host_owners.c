@@ -1,7 +1,7 @@
 /* A hash of the host selects one of the records, because a ConfigMap holds only 1 MiB. Each has a
  * node, to which hosts post their line "HOST NAMESPACE". Its result is the stored text, or NULL
  * until that is fetched. A line "HOST,NAMESPACE,WIDER_NAMESPACE later" or "... first" is a verdict
- * of host_owners_is_later(). */
+ * of host_owners_is_later(). A post of null stops the record's writes. */
 #include "kube/host_owners.h"
 
 #include "base/buf.h"
@@ -55,20 +55,36 @@ static size_t count_claims(const json_t *claims, const char *ns)
     return count;
 }
 
-/* Only contested hosts read the record, so writing it does not translate the others again. */
-const char *host_owners_choose(struct kube_run *t, const char *host, const json_t *claims,
-                               const char *last)
+static json_t *new_line(const char *name, const char *value)
 {
-    const struct kube_key record = record_of(t, host);
-    const char *owner = kube_json_text(json_array_get(claims, 0), "ns");
-    if (count_claims(claims, owner) < json_array_size(claims)) {
-        const char *recorded = recorded_owner(t, record, host);
-        if (count_claims(claims, recorded) > 0)
-            owner = recorded;
-        else if (count_claims(claims, last) > 0)
-            owner = last;
+    return json_sprintf("%s %s\n", name, value);
+}
+
+/* This pod's own history, for the time until a record is written. */
+static bool was_owner(struct kube_run *t, const char *host, const char *ns)
+{
+    return kube_run_was_posted(t, record_of(t, host), new_line(host, ns));
+}
+
+static const char *contested_owner(struct kube_run *t, const char *host, const json_t *claims)
+{
+    const char *recorded = recorded_owner(t, record_of(t, host), host);
+    if (count_claims(claims, recorded) > 0)
+        return recorded;
+    kube_json_each (claim, claims) {
+        if (was_owner(t, host, kube_json_text(claim, "ns")))
+            return kube_json_text(claim, "ns");
     }
-    kube_run_post(t, record, json_sprintf("%s %s\n", host, owner));
+    return kube_json_text(json_array_get(claims, 0), "ns");
+}
+
+/* Only contested hosts read the record, so writing it does not translate the others again. */
+const char *host_owners_choose(struct kube_run *t, const char *host, const json_t *claims)
+{
+    const char *owner = kube_json_text(json_array_get(claims, 0), "ns");
+    if (count_claims(claims, owner) < json_array_size(claims))
+        owner = contested_owner(t, host, claims);
+    kube_run_post(t, record_of(t, host), new_line(host, owner));
     return owner;
 }
 
@@ -90,25 +106,62 @@ static bool is_older(const char *age, const char *other)
     return strncmp(age, other, strcspn(age, " ")) < 0;
 }
 
+static const char *kept_in(const struct kube_run *t, const char *member, const char *pair)
+{
+    return kube_json_text(json_object_get(kube_json_at(kube_run_last_result(t), member), pair), "");
+}
+
+/* The verdict without the records. */
+static const char *guess_order(struct kube_run *t, struct host_owners_claim own,
+                               struct host_owners_claim wide)
+{
+    const bool had_own = was_owner(t, own.host, own.ns);
+    if (had_own != was_owner(t, wide.host, wide.ns))
+        return had_own ? "first" : "later";
+    return is_older(own.age, wide.age) ? "first" : "later";
+}
+
+/* Returns a new verdict, or "" while one of the two records is unread. */
+static const char *decide(struct kube_run *t, struct host_owners_claim own,
+                          struct host_owners_claim wide, const char *pair, json_t *result)
+{
+    const char *guess = kept_in(t, "guesses", pair);
+    if (guess[0] == '\0')
+        guess = guess_order(t, own, wide);
+    if (is_fetched(t, own) && is_fetched(t, wide)) {
+        const bool has_own = is_recorded(t, own);
+        if (has_own == is_recorded(t, wide))
+            return guess;
+        return has_own ? "first" : "later";
+    }
+    /* Only the wider host is served meanwhile. That must not make it look earlier. */
+    kube_json_set_text(kube_json_object_in(result, "guesses"), pair, guess);
+    kube_run_post(t, record_of(t, own.host), json_null());
+    if (!is_recorded(t, wide))
+        kube_run_post(t, record_of(t, wide.host), json_null());
+    return "";
+}
+
 bool host_owners_is_later(struct kube_run *t, struct host_owners_claim own,
                           struct host_owners_claim wide, json_t *result)
 {
     const struct kube_key record = record_of(t, own.host);
     const char *pair = kube_run_format(t, "%s,%s,%s", own.host, own.ns, wide.ns);
-    const json_t *last = json_object_get(kube_json_at(kube_run_last_result(t), "verdicts"), pair);
-    const char *verdict = recorded_owner(t, record, pair);
+    const char *stored = recorded_owner(t, record, pair);
+    const char *verdict = stored[0] != '\0' ? stored : kept_in(t, "verdicts", pair);
     if (verdict[0] == '\0')
-        verdict = kube_json_text(last, "");
-    /* The records arrive one by one. Without both, the verdict by age is provisional. */
-    const bool is_final = verdict[0] != '\0' || (is_fetched(t, own) && is_fetched(t, wide));
-    if (verdict[0] == '\0' && is_final && is_recorded(t, own) != is_recorded(t, wide))
-        verdict = is_recorded(t, own) ? "first" : "later";
+        verdict = recorded_owner(t, record_of(t, wide.host), pair);
     if (verdict[0] == '\0')
-        verdict = is_older(own.age, wide.age) ? "first" : "later";
-    if (is_final)
-        kube_json_set_text(kube_json_object_in(result, "verdicts"), pair, verdict);
-    kube_run_post(t, record, json_sprintf("%s %s\n", pair, verdict));
-    return strcmp(verdict, "first") != 0;
+        verdict = decide(t, own, wide, pair, result);
+    if (verdict[0] == '\0')
+        return true;
+    const bool is_later = strcmp(verdict, "first") != 0;
+    kube_json_set_text(kube_json_object_in(result, "verdicts"), pair, verdict);
+    kube_run_post(t, record, new_line(pair, verdict));
+    /* The wider host's record may be written first. Alone, its line would mean "later". */
+    if (!is_later && stored[0] == '\0' && !is_recorded(t, own))
+        kube_run_post(t, record_of(t, wide.host), new_line(pair, verdict));
+    return is_later;
 }
 
 bool host_owners_has_guest(const json_t *result, const char *ns)
@@ -151,37 +204,28 @@ void host_owners_add_guests(struct kube_run *t, const char *host, const json_t *
         add_groups(t, kube_run_format(t, "*%s", dot), owner, result);
 }
 
-static struct kube_key config_map_of(struct kube_key record)
-{
-    return KUBE_KEY(KUBE_CONFIG_MAP, record.ns, record.name);
-}
-
-/* Until then, a write could replace unread owners, or store a provisional verdict. */
-static bool are_all_known(struct kube_run *t)
-{
-    unsigned known = 0;
-    for (unsigned i = 0; i < RECORDS; i++)
-        known += kube_run_is_known(t, config_map_of(record_key(t, i)));
-    return known == RECORDS;
-}
-
 static void translate(struct kube_run *t, const json_t *object)
 {
     const struct kube_key key = kube_run_key(t);
-    const char *stored = kube_json_text(kube_run_get(t, config_map_of(key)), "data.owners");
-    struct buf text;
+    const struct kube_key config_map = {KUBE_CONFIG_MAP, key.ns, key.name};
     (void)object;
+    if (!kube_run_is_known(t, config_map))
+        return;
+    const char *stored = kube_json_text(kube_run_get(t, config_map), "data.owners");
+    bool is_complete = true;
+    struct buf text;
     buf_init(&text, TEXT_MAX);
-    kube_json_each (line, kube_run_posts(t, key))
+    kube_json_each (line, kube_run_posts(t, key)) {
+        is_complete = is_complete && !json_is_null(line);
         (void)!buf_add(&text, json_text_str(line)); /* hosts beyond the limit go by age */
-    if (are_all_known(t) && !str_eq(buf_str(&text), str_of(stored))) {
+    }
+    if (is_complete && !str_eq(buf_str(&text), str_of(stored))) {
         kube_run_own_object(t, json_pack("{s:s, s:s, s:{s:s, s:s}, s:{s:o}}", "apiVersion", "v1",
                                          "kind", "ConfigMap", "metadata", "namespace", key.ns,
                                          "name", key.name, "data", "owners",
                                          json_text_string(buf_str(&text))));
     }
-    if (kube_run_is_known(t, config_map_of(key)))
-        kube_run_set_result(t, json_string(stored));
+    kube_run_set_result(t, json_string(stored));
     buf_finish(&text);
 }
 

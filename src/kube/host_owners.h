@@ -12,9 +12,8 @@
 void host_owners_load(struct kube_run *t);
 
 /* Returns and records the owner. claims is not empty, is sorted by age, and each has "ns". The
- * recorded namespace wins, then last, which may be "", then that of the oldest claim. */
-const char *host_owners_choose(struct kube_run *t, const char *host, const json_t *claims,
-                               const char *last);
+ * recorded namespace wins, then the one that this pod had, then that of the oldest claim. */
+const char *host_owners_choose(struct kube_run *t, const char *host, const json_t *claims);
 
 /* Adds the namespaces with which owner shares host, by its claims or by the operator's setting, as
  * keys of "sharedWith". claims may be NULL. */
@@ -29,8 +28,9 @@ struct host_owners_claim {
 };
 
 /* Returns and records whether own came after the wider claim of another namespace. If only one of
- * them is a recorded owner, that was first. Otherwise the age of their objects decides. result is
- * the node's own, and keeps the verdict until its record is written. */
+ * them is a recorded owner, that was first. Otherwise the order that this pod saw decides, and then
+ * the age of their objects. While a needed record is unread, it returns true and records nothing.
+ * result is the node's own, and keeps the verdict until its record is written. */
 bool host_owners_is_later(struct kube_run *t, struct host_owners_claim own,
                           struct host_owners_claim wide, json_t *result);
 

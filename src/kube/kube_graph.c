@@ -11,6 +11,7 @@ struct letter {
     uint32_t edges;
     uint32_t count; /* the part of to->post_count */
     uint32_t posted_by;
+    uint32_t first_run;
     char key[]; /* the address of to, then the text */
 };
 
@@ -154,19 +155,36 @@ void kube_graph_read(struct kube_node *reader, struct kube_node *n, unsigned par
     n->holders += reader != n;
 }
 
-static struct letter *get_letter(struct kube_graph *g, struct kube_node *to, struct str text)
+static struct letter *new_letter(const struct kube_node *to, struct str text, struct str *ret_key)
 {
     const uintptr_t address = (uintptr_t)to;
     struct letter *l = mem_alloc(sizeof(*l) + sizeof(address) + text.len);
-    const struct str key = {l->key, sizeof(address) + text.len};
     memcpy(l->key, &address, sizeof(address));
     memcpy(l->key + sizeof(address), text.p, text.len);
+    *ret_key = (struct str){l->key, sizeof(address) + text.len};
+    return l;
+}
+
+bool kube_graph_was_posted(const struct kube_graph *g, const struct kube_node *n, struct str text)
+{
+    struct str key;
+    struct letter *l = new_letter(n, text, &key);
+    struct hmap_node *known = hmap_get(&g->letters, key);
+    free(l);
+    return known != NULL && container_of(known, struct letter, by_key)->first_run != g->run;
+}
+
+static struct letter *get_letter(struct kube_graph *g, struct kube_node *to, struct str text)
+{
+    struct str key;
+    struct letter *l = new_letter(to, text, &key);
     struct hmap_node *known = hmap_get(&g->letters, key);
     if (known != NULL) {
         free(l);
         return container_of(known, struct letter, by_key);
     }
     l->to = to;
+    l->first_run = g->run;
     hmap_add(&g->letters, &l->by_key, key);
     ilist_push(&to->letters, &l->in_node);
     return l;

@@ -11,7 +11,7 @@
 #include "kube/kube_kind.h"
 
 /* The parts of a node that can be read. */
-enum { KUBE_GRAPH_OBJECT = 1, KUBE_GRAPH_RESULT = 2, KUBE_GRAPH_POSTS = 4, KUBE_GRAPH_KNOWN = 8 };
+enum { KUBE_GRAPH_OBJECT = 1, KUBE_GRAPH_RESULT = 2, KUBE_GRAPH_POSTS = 4 };
 
 struct kube_edge;
 
@@ -48,6 +48,7 @@ struct kube_graph {
     struct ilist fetches;
     struct ilist unused;
     size_t awaited;
+    uint32_t run; /* 0 until the first commit; then it changes with each run */
 };
 
 void kube_graph_init(struct kube_graph *g);
@@ -90,6 +91,9 @@ void kube_graph_read(struct kube_node *reader, struct kube_node *n, unsigned par
  * kube_graph_replace_edges(). */
 void kube_graph_post(struct kube_graph *g, struct kube_node *from, struct kube_node *to,
                      struct str text, uint32_t translation);
+
+/* Returns true if text has been posted to n since an earlier run. */
+bool kube_graph_was_posted(const struct kube_graph *g, const struct kube_node *n, struct str text);
 
 /* Frees the edges that n had before its translation, and publishes the difference in its posts. */
 void kube_graph_replace_edges(struct kube_graph *g, struct kube_node *n, struct kube_edge *old);

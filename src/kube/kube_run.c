@@ -96,26 +96,26 @@ static const json_t *object_of(struct kube_run *t, const struct kube_node *n)
 }
 
 /* Returns NULL for an object that cannot exist. */
-static const struct kube_node *read_node(struct kube_run *t, struct kube_key key, unsigned part)
+static const struct kube_node *read_node(struct kube_run *t, struct kube_key key)
 {
     /* Such a name would change the path of the fetch. */
     if (kube_kind_of(key.kind)->is_fetched &&
         (!kube_name_is_valid(key.ns) || !kube_name_is_valid(key.name)))
         return NULL;
     struct kube_node *n = kube_graph_get(&t->state->graph, key);
-    depend(t, n, part);
+    depend(t, n, KUBE_GRAPH_OBJECT);
     return n;
 }
 
 const json_t *kube_run_get(struct kube_run *t, struct kube_key key)
 {
-    const struct kube_node *n = read_node(t, key, KUBE_GRAPH_OBJECT);
+    const struct kube_node *n = read_node(t, key);
     return n != NULL ? object_of(t, n) : NULL;
 }
 
 bool kube_run_is_known(struct kube_run *t, struct kube_key key)
 {
-    const struct kube_node *n = read_node(t, key, KUBE_GRAPH_KNOWN);
+    const struct kube_node *n = read_node(t, key);
     return n == NULL || n->is_known;
 }
 
@@ -157,6 +157,18 @@ size_t kube_run_post_count(struct kube_run *t, struct kube_key key)
     struct kube_node *n = kube_graph_get(&t->state->graph, key);
     depend(t, n, KUBE_GRAPH_POSTS);
     return n->post_count;
+}
+
+bool kube_run_was_posted(const struct kube_run *t, struct kube_key key, json_t *value)
+{
+    const struct kube_graph *g = &t->state->graph;
+    struct buf b;
+    buf_init(&b, TEXT_MAX);
+    const bool was_posted = value != NULL && json_text_write(&b, value) &&
+                            kube_graph_was_posted(g, kube_graph_find(g, key), buf_str(&b));
+    buf_finish(&b);
+    json_decref(value);
+    return was_posted;
 }
 
 /* --- outputs --- */

@@ -52,6 +52,10 @@ const json_t *kube_run_posts(struct kube_run *t, struct kube_key key);
 /* Returns the number of posts to key, in constant time. A node's equal posts count once. */
 size_t kube_run_post_count(struct kube_run *t, struct kube_key key);
 
+/* Returns true if value has been posted to key since an earlier run. The runs up to the first
+ * commit count as one. It depends on history: use it only to break ties. */
+bool kube_run_was_posted(const struct kube_run *t, struct kube_key key, json_t *value);
+
 /* --- outputs --- */
 
 void kube_run_set_result(struct kube_run *t, json_t *result);

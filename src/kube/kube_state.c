@@ -224,7 +224,7 @@ void kube_state_fetched(struct kube_state *s, struct kube_key key, const json_t 
 {
     struct kube_node *n = end_fetch(s, key, false);
     if (!n->is_known)
-        kube_graph_mark_readers(&s->graph, n, KUBE_GRAPH_KNOWN);
+        kube_graph_mark_readers(&s->graph, n, KUBE_GRAPH_OBJECT);
     n->is_known = true;
     set_object(s, n, json_is_object(object) ? object : NULL);
 }
@@ -301,6 +301,7 @@ struct kube_batch *kube_state_run(struct kube_state *s)
 {
     assert(!s->is_open);
     s->needs_batch = true;
+    s->graph.run += s->graph.run > 0;
     for (size_t passes = 0;; passes++) {
         if (first_dirty(s) == NULL)
             collect(s);
@@ -361,6 +362,7 @@ void kube_state_commit(struct kube_state *s, const struct kube_reports *reports)
     assert(s->is_open);
     s->is_open = false;
     s->needs_batch = s->outputs.has_deferred;
+    s->graph.run++;
     kube_outputs_commit(&s->outputs);
     kube_report_commit(&s->reports, reports);
 }

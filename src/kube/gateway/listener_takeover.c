@@ -58,9 +58,7 @@ static const json_t *choose(const struct check *c, const char *name, const json_
 {
     if (!c->rejects || json_array_size(claims) == 0)
         return json_array_get(claims, 0);
-    const json_t *last = json_object_get(kube_json_at(kube_run_last_result(c->t), "holders"), name);
-    const char *ns = host_owners_choose(c->t, name, claims, kube_json_text(last, ""));
-    kube_json_set_text(kube_json_object_in(c->plan, "holders"), name, ns);
+    const char *ns = host_owners_choose(c->t, name, claims);
     kube_json_each (claim, claims) {
         if (kube_json_is(claim, "ns", ns))
             return claim;

@@ -190,8 +190,7 @@ static const json_t *rank_claims(struct kube_run *t, json_t *result)
             kube_json_push(with_paths, kube_json_share(claim));
     }
     const char *owner =
-        host_owners_choose(t, key.name, json_array_size(with_paths) > 0 ? with_paths : eligible,
-                           kube_json_text(kube_run_last_result(t), "owner"));
+        host_owners_choose(t, key.name, json_array_size(with_paths) > 0 ? with_paths : eligible);
     json_t *ranked = kube_run_hold(t, json_array());
     json_t *guests = kube_run_hold(t, json_array());
     kube_json_each (claim, claims)

@@ -59,8 +59,7 @@ static const json_t *wide_above(struct kube_run *t, const char *host)
 
 static const json_t *choose_without_host(struct kube_run *t, const json_t *claims, json_t *result)
 {
-    const char *last = kube_json_text(kube_run_last_result(t), "wide.ns");
-    json_t *wide = new_wide(t, NO_HOST, claims, host_owners_choose(t, NO_HOST, claims, last));
+    json_t *wide = new_wide(t, NO_HOST, claims, host_owners_choose(t, NO_HOST, claims));
     kube_json_set(result, "wide", wide);
     return wide;
 }

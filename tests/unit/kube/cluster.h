@@ -23,6 +23,7 @@ struct cluster {
     json_t *writes;    /* of Services and ConfigMaps: [namespace, name, desired or null] */
     const char *rejected;   /* the write path rejects the resources whose JSON has this text */
     const char *unreadable; /* fetches of the objects with this name fail */
+    const char *unwritable; /* writes of the ConfigMap with this name are lost */
     bool is_follower;       /* it writes no objects */
     size_t changes;         /* resources that were put or deleted */
     size_t fetches;
@@ -166,7 +167,7 @@ static inline void cluster_on_service(void *user, const char *ns, const char *na
 static inline void cluster_on_own_object(void *user, const char *name, const json_t *desired)
 {
     const struct cluster *c = user;
-    if (desired != NULL && !c->is_follower)
+    if (desired != NULL && !c->is_follower && !str_eq(str_of(name), str_of(c->unwritable)))
         kube_json_push(c->writes, json_pack("[s, s, O]", c->options.own_namespace, name, desired));
 }
 

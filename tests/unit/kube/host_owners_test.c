@@ -1,4 +1,4 @@
-/* Takeover verdicts do not depend on the order in which a pod gets the owner records. */
+/* Takeover verdicts do not depend on the order in which the owner records are read and written. */
 #include "kube/gateway/fixture.h"
 
 #define INGRESS(ns, age, host)                                                                     \
@@ -17,14 +17,20 @@
 #define ROUTE    "route blog/ingress:i:0: "
 #define LISTENER "listener listenerset:blog:s:l: "
 
-enum { RECORDS = 16 };
+enum { RECORDS = 16, NAME_SIZE = 32 };
 
 struct history {
     bool rejects;       /* the option on the first pod */
     const char *before; /* the objects that the first pod gets */
-    const char *after;  /* those that come while no pod runs */
+    const char *after;  /* those that come later */
     const char *expected;
 };
+
+static const char *record_name(unsigned index, char name[NAME_SIZE])
+{
+    (void)snprintf(name, NAME_SIZE, "dgate-hosts-%u", index);
+    return name;
+}
 
 static void start_rejecting_pod(struct cluster *c)
 {
@@ -45,16 +51,15 @@ static void start_rejecting_pod(struct cluster *c)
 /* The fetches of one record fail for a while: from the pod's start, or after its first run. */
 static void check(const struct history *h, unsigned late, bool at_start)
 {
-    char name[32];
+    char name[NAME_SIZE];
     struct cluster c;
-    (void)snprintf(name, sizeof(name), "dgate-hosts-%u", late);
     fixture_init(&c);
     c.options.rejects_takeovers = h->rejects;
     cluster_apply(&c, h->before);
     start_rejecting_pod(&c);
     if (!at_start)
         cluster_settle(&c);
-    c.unreadable = name;
+    c.unreadable = record_name(late, name);
     cluster_apply(&c, h->after);
     assert_true(at_start || cluster_matches(&c, h->expected));
     c.unreadable = NULL;
@@ -109,12 +114,83 @@ static void test_age_decides_between_two_new_hosts(void **state)
     check_all(rows, ARRAY_LEN(rows), false);
 }
 
+static void test_a_pod_without_a_leader_goes_by_the_order_that_it_saw(void **state)
+{
+    static const struct history rows[] = {
+        {true, WIDE_INGRESS, INGRESS("blog", "1", "a.b.test"), ROUTE "null"},
+        {true, INGRESS("blog", "3", "a.b.test"), WIDE_INGRESS, ROUTE "{}"},
+        {true, WIDE_SET, SET("blog", "1", "a.b.test"), LISTENER "null"},
+        {true, WIDE_SET, SET("blog", "1", "*.b.test"), LISTENER "null"},
+        {true, SET("blog", "1", "a.b.test") WIDE_SET, "[]", LISTENER "{}"},
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct cluster c;
+        fixture_init(&c);
+        c.options.rejects_takeovers = rows[i].rejects;
+        c.is_follower = true;
+        cluster_apply(&c, rows[i].before);
+        cluster_apply(&c, rows[i].after);
+        assert_true(cluster_matches(&c, rows[i].expected));
+        cluster_finish(&c);
+    }
+}
+
+static void test_a_lost_write_keeps_the_earlier_host(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < RECORDS; i++) {
+        char name[NAME_SIZE];
+        struct cluster c;
+        fixture_init(&c);
+        c.options.rejects_takeovers = true;
+        c.unwritable = record_name(i, name);
+        cluster_apply(&c, INGRESS("blog", "3", "a.b.test"));
+        cluster_apply(&c, WIDE_INGRESS);
+        start_rejecting_pod(&c);
+        cluster_settle(&c);
+        assert_true(cluster_matches(&c, ROUTE "{}"));
+        cluster_finish(&c);
+    }
+}
+
+static void test_an_unread_record_admits_no_takeover(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < RECORDS; i++) {
+        char name[NAME_SIZE];
+        struct cluster c;
+        fixture_init(&c);
+        cluster_apply(&c, WIDE_INGRESS);
+        start_rejecting_pod(&c);
+        c.unreadable = record_name(i, name);
+        cluster_apply(&c, INGRESS("blog", "1", "a.b.test"));
+        assert_true(cluster_matches(&c, ROUTE "null"));
+        cluster_finish(&c);
+    }
+}
+
+static void test_an_unread_record_does_not_stop_the_others(void **state)
+{
+    struct cluster c;
+    (void)state;
+    fixture_init(&c);
+    c.unreadable = "dgate-hosts-0";
+    cluster_apply(&c, INGRESS("shop", "2", "pay.shop.test"));
+    assert_true(cluster_matches(&c, "object ConfigMap dgate/dgate-hosts-11: {}"));
+    cluster_finish(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_age_decides_when_the_option_is_turned_on),
         cmocka_unit_test(test_an_unread_record_keeps_its_hosts),
         cmocka_unit_test(test_age_decides_between_two_new_hosts),
+        cmocka_unit_test(test_a_pod_without_a_leader_goes_by_the_order_that_it_saw),
+        cmocka_unit_test(test_a_lost_write_keeps_the_earlier_host),
+        cmocka_unit_test(test_an_unread_record_admits_no_takeover),
+        cmocka_unit_test(test_an_unread_record_does_not_stop_the_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
