@@ -125,7 +125,8 @@ static const char *guess_order(struct kube_run *t, struct host_owners_claim own,
 static const char *decide(struct kube_run *t, struct host_owners_claim own,
                           struct host_owners_claim wide, const char *pair, json_t *result)
 {
-    const char *guess = kept_in(t, "guesses", pair);
+    const char *name = kube_run_format(t, "%s,%s", pair, wide.host);
+    const char *guess = kept_in(t, "guesses", name);
     if (guess[0] == '\0')
         guess = guess_order(t, own, wide);
     if (is_fetched(t, own) && is_fetched(t, wide)) {
@@ -135,10 +136,13 @@ static const char *decide(struct kube_run *t, struct host_owners_claim own,
         return has_own ? "first" : "later";
     }
     /* Only the wider host is served meanwhile. That must not make it look earlier. */
-    kube_json_set_text(kube_json_object_in(result, "guesses"), pair, guess);
+    kube_json_set_text(kube_json_object_in(result, "guesses"), name, guess);
     kube_run_post(t, record_of(t, own.host), json_null());
     if (!is_recorded(t, wide))
         kube_run_post(t, record_of(t, wide.host), json_null());
+    /* Without a wildcard, the hosts below it would lose their verdicts, in any record. */
+    for (unsigned i = 0; strchr(own.host, '*') != NULL && i < RECORDS; i++)
+        kube_run_post(t, record_key(t, i), json_null());
     return "";
 }
 

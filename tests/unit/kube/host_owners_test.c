@@ -1,8 +1,10 @@
 /* Takeover verdicts do not depend on the order in which the owner records are read and written. */
 #include "kube/gateway/fixture.h"
 
-#define INGRESS(ns, age, host)                                                                     \
-    "- {kind: Ingress, metadata: {name: i, namespace: " ns ", creationTimestamp: '" age "'}, "     \
+#define INGRESS(ns, age, host) NAMED("i", ns, age, host)
+#define NAMED(name, ns, age, host)                                                                 \
+    "- {kind: Ingress, metadata: {name: " name ", namespace: " ns ", creationTimestamp: '" age     \
+    "'}, "                                                                                         \
     "spec: {ingressClassName: dgate, rules: [{host: '" host "', http: {paths: [{path: /, "         \
     "pathType: Prefix, backend: {service: {name: a, port: {number: 80}}}}]}}]}}\n"
 #define SET(ns, age, host)                                                                         \
@@ -14,6 +16,9 @@
     "- {kind: Gateway, metadata: {name: main}, spec: {gatewayClassName: dgate, allowedListeners: " \
     "{namespaces: {from: All}}, listeners: [{name: l, port: 80, protocol: HTTP}]}}\n" SET(         \
         "shop", "2", "*.b.test")
+#define DEFAULT_BACKEND                                                                            \
+    "- {kind: Ingress, metadata: {name: d, namespace: news}, spec: {ingressClassName: dgate, "     \
+    "defaultBackend: {service: {name: a, port: {number: 80}}}}}\n"
 #define ROUTE    "route blog/ingress:i:0: "
 #define LISTENER "listener listenerset:blog:s:l: "
 
@@ -85,6 +90,11 @@ static void test_age_decides_when_the_option_is_turned_on(void **state)
     static const struct history rows[] = {
         {false, WIDE_INGRESS INGRESS("blog", "3", "a.b.test"), "[]", ROUTE "null"},
         {false, WIDE_INGRESS INGRESS("blog", "1", "a.b.test"), "[]", ROUTE "{}"},
+        /* The wildcard's age counts, not that of its namespace's rule without a host. */
+        {false,
+         DEFAULT_BACKEND INGRESS("blog", "3", "a.b.test") NAMED("any", "shop", "4", "")
+             WIDE_INGRESS,
+         "[]", ROUTE "null"},
     };
     (void)state;
     check_all(rows, ARRAY_LEN(rows), true);
@@ -97,6 +107,11 @@ static void test_an_unread_record_keeps_its_hosts(void **state)
         {true, WIDE_INGRESS, INGRESS("blog", "1", "*.b.test"), ROUTE "null"},
         {true, INGRESS("blog", "3", "a.b.test"), WIDE_INGRESS, ROUTE "{}"},
         {true, WIDE_SET, SET("blog", "1", "a.b.test"), LISTENER "null"},
+        /* The wildcard is itself below a wider rule. */
+        {true, WIDE_INGRESS NAMED("any", "blog", "3", ""), INGRESS("blog", "1", "a.b.test"),
+         ROUTE "null"},
+        {true, INGRESS("blog", "1", "a.b.test") WIDE_INGRESS INGRESS("news", "3", ""), "[]",
+         ROUTE "{}"},
     };
     (void)state;
     check_all(rows, ARRAY_LEN(rows), true);
