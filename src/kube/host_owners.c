@@ -75,6 +75,10 @@ static const char *contested_owner(struct kube_run *t, const char *host, const j
         if (was_owner(t, host, kube_json_text(claim, "ns")))
             return kube_json_text(claim, "ns");
     }
+    kube_json_each (claim, claims) {
+        if (kube_json_at(claim, "alias") == NULL)
+            return kube_json_text(claim, "ns");
+    }
     return kube_json_text(json_array_get(claims, 0), "ns");
 }
 

@@ -12,7 +12,8 @@
 void host_owners_load(struct kube_run *t);
 
 /* Returns and records the owner. claims is not empty, is sorted by age, and each has "ns". The
- * recorded namespace wins, then the one that this pod had, then that of the oldest claim. */
+ * recorded namespace wins, then the one that this pod had, then that of the oldest claim. Claims
+ * with "alias" come last. */
 const char *host_owners_choose(struct kube_run *t, const char *host, const json_t *claims);
 
 /* Adds the namespaces with which owner shares host, by its claims or by the operator's setting, as

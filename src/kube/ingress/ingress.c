@@ -121,6 +121,7 @@ static json_t *claim_hosts(struct annotations *a, const struct ingress_paths *pa
         claim.has_regex = json_object_get(facts, "regex") != NULL;
         claim.has_root = json_object_get(facts, "root") != NULL;
         claim.has_rule = json_object_get(facts, "rule") != NULL;
+        claim.is_alias = json_object_get(facts, "aliasOf") != NULL;
         claim.serves = json_object_get(facts, "serves") != NULL;
         const struct ingress_host_claim whole =
             with_server_of(a->t, kube_json_text_or(facts, "aliasOf", NULL), claim);

@@ -86,13 +86,15 @@ void ingress_host_claim(struct kube_run *t, const char *name, const json_t *obje
     kube_run_post(
         t, KUBE_KEY(KUBE_INGRESS_HOST, "", name),
         json_pack(
-            "{s:s, s:s, s:s, s:s*, s:o*, s:b, s:b, s:b, s:b, s:b, s:b, s:b, s:O*, s:O*, s:o*}",
+            "{s:s, s:s, s:s, s:s*, s:o*, s:b, s:b, s:b, s:b, s:b, s:b, s:b, s:O*, s:O*, s:o*, "
+            "s:o*}",
             "age", age, "ns", key.ns, "name", key.name, "secret", claim->secret, "mtls",
             kube_json_share(claim->mtls), "passthrough", claim->passes_through, "regex",
             claim->has_regex, "root", claim->has_root, "rule", claim->has_rule, "closes",
             claim->closes, "ranked", claim->is_ranked, "serves", claim->serves, "server",
             claim->server, "serverGuard", claim->server_guard, "sharedWith",
-            json_array_size(claim->shared_with) > 0 ? kube_json_share(claim->shared_with) : NULL));
+            json_array_size(claim->shared_with) > 0 ? kube_json_share(claim->shared_with) : NULL,
+            "alias", claim->is_alias ? json_true() : NULL));
 }
 
 static bool flag(const json_t *value, const char *name)

@@ -25,6 +25,7 @@ struct ingress_host_claim {
     bool passes_through;
     bool has_regex;
     bool has_root;
+    bool is_alias;
     bool has_rule;    /* with a path that is no ACME challenge; not by an alias */
     bool lacks_paths; /* it counts as younger than all claims with paths */
 };

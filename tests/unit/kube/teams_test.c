@@ -24,6 +24,12 @@ static void test_owners(void **state)
         {"an older Ingress does not take a host",
          {SHOP, "route shop/ingress:i:0: {}\n", BLOG,
           "route shop/ingress:i:0: {}\nroute blog/ingress:i:0: null\n"}},
+        {"without a record, a rule wins over an older alias",
+         {SHOP "- {kind: Ingress, metadata: {name: i, namespace: blog, creationTimestamp: '1', "
+               "annotations: {nginx.ingress.kubernetes.io/server-alias: a.b.test}}, spec: "
+               "{ingressClassName: dgate, rules: [{host: blog.test, http: {paths: [{path: /, "
+               "pathType: Prefix, backend: {service: {name: c, port: {number: 80}}}}]}}]}}\n",
+          "route shop/ingress:i:0: {}\n"}},
         {"without a record, the oldest Ingress has it, until it goes",
          {SHOP BLOG, "route shop/ingress:i:0: null\nroute blog/ingress:i:0: {}\n",
           "- {kind: Ingress, metadata: {name: i, namespace: blog}, deleted: true}\n",
