@@ -1,9 +1,10 @@
 // Top-level pools under load, with clients that disconnect and a database that restarts.
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { Agent } from 'node:http';
 import net from 'node:net';
 import test from 'node:test';
+import { openFilesOf } from '../e2e/lib/descriptors.mjs';
 import { until, withGateway } from '../e2e/lib/gateway.mjs';
 import { deploy } from './deploy.mjs';
 import { startMariadb, startPostgres, startRedis } from './servers.mjs';
@@ -105,7 +106,7 @@ for (const [name, { start, size, source }] of Object.entries(POOLS))
                         (error) => new Response(error.message, { status: 502 }),
                     ));
                 } };`);
-            const descriptors = () => gateway.children('worker').flatMap(({ pid }) => readdirSync(`/proc/${pid}/fd`).map((fd) => readlinkSync(`/proc/${pid}/fd/${fd}`)));
+            const descriptors = () => gateway.children('worker').flatMap(({ pid }) => openFilesOf(pid));
             const sockets = () => descriptors().filter((target) => target.startsWith('socket:')).length;
             const workers = gateway.children('worker').map(({ pid }) => pid);
             const before = sockets();

@@ -1,10 +1,11 @@
 // dgate dev: a temporary server for the file in the current folder.
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import net from 'node:net';
 import { dirname, join } from 'node:path';
 import test from 'node:test';
 import { FREE_PORTS, dgate, startDev } from '../lib/dgate.mjs';
+import { openFilesOf } from '../lib/descriptors.mjs';
 import { childrenOf, freePort, request, temporaryDirectory, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { npmProject, writeFiles } from '../lib/npm_project.mjs';
 
@@ -15,7 +16,7 @@ const isRunning = (pid) => existsSync(`/proc/${pid}`) && !/^State:\s+Z/m.test(re
 // The processes of the server, and the folder of its data.
 function serverOf(dev) {
     const [{ pid }] = childrenOf(dev.child.pid);
-    const files = readdirSync(`/proc/${pid}/fd`).map((fd) => readlinkSync(`/proc/${pid}/fd/${fd}`));
+    const files = openFilesOf(pid);
     const data = dirname(files.find((file) => file.endsWith('/data.mdb')));
     assert.ok(existsSync(data));
     return { pids: [pid, ...childrenOf(pid).map((c) => c.pid)], data };

@@ -3,13 +3,14 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { readFileSync, readdirSync, readlinkSync, renameSync, statSync, truncateSync, utimesSync } from 'node:fs';
+import { readFileSync, renameSync, statSync, truncateSync, utimesSync } from 'node:fs';
 import http from 'node:http';
 import https from 'node:https';
 import net from 'node:net';
 import test, { after, before } from 'node:test';
 import { promisify } from 'node:util';
 import { TestCa } from '../lib/certificates.mjs';
+import { openFilesOf } from '../lib/descriptors.mjs';
 import { Gateway, SERVER, tlsPortOf, until } from '../lib/gateway.mjs';
 import { Site } from '../lib/static_site.mjs';
 import { accessLine, expose, listen, tcpConfig } from '../lib/tcp_routes.mjs';
@@ -113,9 +114,8 @@ test('TLS downloads and files are copied in large steps', async () => {
 });
 
 test('clients that stall or leave hold no pipe, and leave no bytes in one', async () => {
-    const dir = `/proc/${gateway.children('worker')[0].pid}/fd`;
-    const isPipe = (fd) => statSync(`${dir}/${fd}`, { throwIfNoEntry: false })?.isFIFO();
-    const pipes = () => readdirSync(dir).filter(isPipe).map((fd) => readlinkSync(`${dir}/${fd}`));
+    const [{ pid }] = gateway.children('worker');
+    const pipes = () => openFilesOf(pid).filter((file) => file.startsWith('pipe:'));
     const earlier = pipes();
     const ids = [10, 11, 12, 13, 14, 15];
     const stalled = await Promise.all(ids.map((id) => open(`/up/${id}`)));

@@ -1,7 +1,8 @@
 // Counts the cache lines of a node's tables that the requests of two workers both write (decision 0108).
 import assert from 'node:assert/strict';
-import { closeSync, openSync, readdirSync, readlinkSync, readSync } from 'node:fs';
+import { closeSync, openSync, readSync } from 'node:fs';
 import http from 'node:http';
+import { descriptorsOf } from './descriptors.mjs';
 import { until, withUpstream } from './gateway.mjs';
 
 const LINE = 64;
@@ -10,16 +11,7 @@ const ZEROS = Buffer.alloc(CHUNK);
 const WARM_UP = 25; // a route's record of recent outcomes changes until it is full
 
 function openTables(gateway) {
-    const dir = `/proc/${gateway.supervisorPid}/fd`;
-    const isTables = (fd) => {
-        try {
-            return readlinkSync(`${dir}/${fd}`).includes('memfd:dgate-node');
-        } catch (error) {
-            if (error.code === 'ENOENT') return false; // closed since the listing
-            throw error;
-        }
-    };
-    return openSync(`${dir}/${readdirSync(dir).find(isTables)}`, 'r');
+    return openSync(descriptorsOf(gateway.supervisorPid).find(({ target }) => target.includes('memfd:dgate-node')).path, 'r');
 }
 
 /** Returns the offsets of the lines that differ from `seen`, a Map of chunks, and updates it. */

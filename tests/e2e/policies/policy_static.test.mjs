@@ -2,13 +2,14 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { readdirSync, readFileSync, readlinkSync, truncateSync, utimesSync } from 'node:fs';
+import { readFileSync, truncateSync, utimesSync } from 'node:fs';
 import http from 'node:http';
 import http2 from 'node:http2';
 import { join } from 'node:path';
 import test, { after, before } from 'node:test';
 import { brotliCompressSync, gunzipSync, gzipSync } from 'node:zlib';
 import { assertError, coded } from '../lib/errors.mjs';
+import { openFilesOf } from '../lib/descriptors.mjs';
 import { freePort, Gateway, request, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { LISTENER_PORTS } from '../lib/listeners.mjs';
 import { metrics } from '../lib/metrics.mjs';
@@ -231,7 +232,7 @@ test('concurrent downloads over HTTP/2 arrive intact', async () => {
 test('a client that stops reading stops the reads, and leaves no open file', async () => {
     const [{ pid }] = gateway.children('worker');
     const bytesRead = () => Number(/^rchar: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))[1]);
-    const isOpen = () => readdirSync(`/proc/${pid}/fd`).some((fd) => readlinkSync(`/proc/${pid}/fd/${fd}`).startsWith(site.dir));
+    const isOpen = () => openFilesOf(pid).some((file) => file.startsWith(site.dir));
     const file = join(site.dir, 'huge.bin');
     site.write({ 'huge.bin': '' });
     truncateSync(file, 5 * 2 ** 30);

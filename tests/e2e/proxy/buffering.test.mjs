@@ -2,12 +2,13 @@
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, readdirSync, readlinkSync, statSync } from 'node:fs';
+import { mkdirSync, readdirSync, statSync } from 'node:fs';
 import http from 'node:http';
 import http2 from 'node:http2';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
+import { descriptorsOf } from '../lib/descriptors.mjs';
 import { Gateway, until, withGateway } from '../lib/gateway.mjs';
 import { metrics } from '../lib/metrics.mjs';
 import { fillDisk, freeDisk, onSmallDisk } from '../lib/small_disk.mjs';
@@ -78,9 +79,7 @@ const upload = (g, path, size, options) => open(g, path, options).end(part(size)
 const isSent = (id) => until(`the upstream has sent ${id}`, () => seen.get(id)?.isSent);
 
 function spillFileOf(g, dir) {
-    const fds = `/proc/${g.children('worker')[0].pid}/fd`;
-    const target = (fd) => { try { return readlinkSync(fd); } catch { return ''; } };
-    return readdirSync(fds).map((fd) => join(fds, fd)).find((fd) => target(fd).startsWith(dir) && target(fd).endsWith('(deleted)'));
+    return descriptorsOf(g.children('worker')[0].pid).find(({ target }) => target.startsWith(dir) && target.endsWith('(deleted)'))?.path;
 }
 
 describe('with default limits', () => {

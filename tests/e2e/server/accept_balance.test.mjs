@@ -1,9 +1,9 @@
 // New connections go to the worker that has the fewest, and none is lost on the way.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readdirSync, readlinkSync } from 'node:fs';
 import net from 'node:net';
 import test from 'node:test';
+import { openFilesOf } from '../lib/descriptors.mjs';
 import { freePort, until, withGateway } from '../lib/gateway.mjs';
 import { Load } from '../lib/load.mjs';
 import { tcpConfig } from '../lib/tcp_routes.mjs';
@@ -22,14 +22,7 @@ async function connect(t, port) {
 }
 
 function socketsOf(pid) {
-    const target = (fd) => {
-        try {
-            return readlinkSync(`/proc/${pid}/fd/${fd}`);
-        } catch {
-            return '';
-        }
-    };
-    return readdirSync(`/proc/${pid}/fd`).filter((fd) => target(fd).startsWith('socket:')).length;
+    return openFilesOf(pid).filter((file) => file.startsWith('socket:')).length;
 }
 
 // A worker that waits 25 ms for a processor misses its turn, so the test does not demand equal shares.

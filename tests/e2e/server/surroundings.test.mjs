@@ -1,9 +1,10 @@
 // What containers, service managers and hardened systems do to the server's processes.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { readFileSync, readdirSync, readlinkSync, writeFileSync } from 'node:fs';
+import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import test from 'node:test';
+import { openFilesOf } from '../lib/descriptors.mjs';
 import { SANITIZED, SERVER, childrenOf, temporaryDirectory, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { inPidNamespaceOf, unshare } from '../lib/linux_namespaces.mjs';
 import { Raw } from '../lib/raw.mjs';
@@ -94,14 +95,7 @@ async function proxyMany(config, options) {
         const paths = Array.from({ length: 50 }, (_, i) => `/${i}`);
         assert.deepEqual(await Promise.all(paths.map(async (path) => (await gateway.proxy(path)).text)), paths);
         const [{ pid }] = gateway.children('worker');
-        const target = (fd) => {
-            try {
-                return readlinkSync(`/proc/${pid}/fd/${fd}`);
-            } catch {
-                return ''; // a connection that has ended
-            }
-        };
-        const hasRing = readdirSync(`/proc/${pid}/fd`).some((fd) => target(fd).includes('io_uring'));
+        const hasRing = openFilesOf(pid).some((file) => file.includes('io_uring'));
         await gateway.stop();
         return { hasRing, log: gateway.log };
     }, options));

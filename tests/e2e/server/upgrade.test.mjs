@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { chmodSync, copyFileSync, readdirSync, readFileSync, readlinkSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import test from 'node:test';
+import { openFilesOf } from '../lib/descriptors.mjs';
 import { Gateway, SERVER, childrenOf, request, temporaryDirectory, until, withUpstream } from '../lib/gateway.mjs';
 import { Load } from '../lib/load.mjs';
 import { echoUpgrade, echoes, openTunnel } from '../lib/tunnel.mjs';
@@ -147,7 +148,7 @@ test('an upgrade under load keeps the process, the state and every request', asy
 
 test('ten upgrades in a row keep the lock of the storage, and open nothing twice', async () => {
     await withOwnProgram({ workers: 1 }, async (gateway) => {
-        const files = () => readdirSync(`/proc/${gateway.supervisorPid}/fd`).map((n) => readlinkSync(`/proc/${gateway.supervisorPid}/fd/${n}`));
+        const files = () => openFilesOf(gateway.supervisorPid);
         let first;
         for (let i = 0; i < 10; i++) {
             await upgrade(gateway, /upgraded from \S+ to \S+: control and 1 worker replaced/);
