@@ -41,7 +41,7 @@ dev: ## build unit tests and fuzz targets with ASan and UBSan into build/dev
 sanitized:
 	@tools/without-sudo tools/build dev dgate-server dgate-cli dgate-runtime
 
-deps-run deps-test deps-interop deps-databases deps-lint deps-bench deps-package deps-docs deps-acceptance deps-arm64 deps-instructions:
+deps-run deps-test deps-interop deps-databases deps-docker deps-lint deps-bench deps-package deps-docs deps-acceptance deps-arm64 deps-instructions:
 	@tools/bootstrap $(@:deps-%=%)
 
 run: deps-run $(PRESET) ## install missing dependencies, make the fast build, and start the server with the example config
@@ -128,9 +128,9 @@ release-check: test-outages
 test-outages: deps-test release ## pair each outage with each operation, such as a full etcd with an upgrade
 	CELLS=. tools/test-e2e tests/e2e/server/outage_matrix.test.mjs
 
-.PHONY: test-docker
+.PHONY: test-docker deps-docker
 release-check: test-docker
-test-docker: deps-test release ## test "dgate docker" on a private engine, and beside Traefik; FOLDER=DIR takes your Compose files (needs root and micromamba)
+test-docker: deps-test deps-docker release ## test "dgate docker" on a private engine, and beside Traefik; FOLDER=DIR takes your Compose files (needs root and micromamba)
 	tests/docker/engine sh -ec 'node tests/docker/compose.test.mjs; node tests/docker/compare.mjs $(FOLDER)'
 	node tests/docker/scale.mjs
 
