@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "core/base/mem.h"
-#include "core/codec/crc64.h"
 #include "core/io/splice_pipe.h"
 #include "http/http_wire.h"
 
@@ -79,8 +78,8 @@ static size_t from_file(const struct bulk_transfer *t, struct http_wire *to,
     if (got <= 0)
         return 0;
     const struct str data = {from->data != NULL ? from->data : t->buffer, (size_t)got};
-    if (from->checksum != NULL)
-        *from->checksum = crc64_add(*from->checksum, data);
+    if (from->on_copy != NULL)
+        from->on_copy(from->arg, data);
     http_wire_send(to, data, (struct str){0});
     return data.len;
 }

@@ -7,8 +7,7 @@
 #ifndef HTTP_BULK_TRANSFER_H
 #define HTTP_BULK_TRANSFER_H
 
-#include <stddef.h>
-#include <stdint.h>
+#include "core/base/str.h"
 
 struct bulk_transfer;
 struct http_wire;
@@ -19,8 +18,9 @@ struct bulk_transfer_source {
     struct http_wire *wire; /* NULL: the file below, as far as the page cache has it */
     int fd;
     uint64_t offset;
-    const char *data;   /* the file's bytes at offset, if the caller has read them; or NULL */
-    uint64_t *checksum; /* of a file: crc64_add() adds the bytes that are sent; may be NULL */
+    const char *data; /* the file's bytes at offset, if the caller has read them; or NULL */
+    void (*on_copy)(void *arg, struct str data); /* gets the file's bytes that are sent; or NULL */
+    void *arg;
 };
 
 /* Sends up to max bytes as http_wire_send() would, and returns their number. After 0, continue

@@ -82,11 +82,12 @@ const HARMFUL = {
     },
 };
 
-for (const route of Object.keys(roots)) {
+for (const route of [...Object.keys(roots), 'kept']) {
     for (const [protocol, stall, content] of [['HTTP/1.1', stall1, LARGE], ['HTTP/2', stall2, SMALL]]) {
         for (const [name, change] of Object.entries({ ...HARMLESS, ...HARMFUL })) {
             test(`${route}, ${protocol}: a download ${name in HARMLESS ? 'completes' : 'is aborted'} after ${name}`, async (t) => {
                 const { file, path } = publish(t, route, content);
+                if (route === 'kept') await bodyOf(await stall(path)); // the file keeps this download's checksum
                 const download = await stall(path);
                 change(file, content);
                 if (name in HARMLESS) assert.ok((await bodyOf(download)).equals(content));
@@ -95,6 +96,16 @@ for (const route of Object.keys(roots)) {
         }
     }
 }
+
+test('a download is aborted if it has read a change that was undone', async (t) => {
+    const { file, path } = publish(t, 'kept', LARGE);
+    await gateway.proxy(path);
+    const download = await stall2(path);
+    writeFileSync(file, Buffer.alloc(LARGE.length), { flag: 'r+' });
+    await until('the change is sent', () => download.read()?.includes(Buffer.alloc(99)));
+    writeFileSync(file, LARGE, { flag: 'r+' });
+    await assertAborted(download, LARGE.length);
+});
 
 test('all ranges of a response are of one version', async (t) => {
     const { file, path } = publish(t, 'tmpfs', LARGE);

@@ -23,8 +23,10 @@ struct static_download {
     enum state state;
     struct str ahead;    /* the next bytes of the part, which the job has read */
     uint64_t slow_until; /* a file offset */
-    /* What the file must still contain at the end. The first span is its tail, or all of it if the
-     * snapshot was used. The others are the copied bytes, at most one for each part. */
+    bool is_whole;       /* not a range */
+    bool has_copied;
+    /* What the file must still contain at the end. The first span is its tail, or all of it if that
+     * stands for sent bytes. The others are copied bytes, at most one for each part. */
     size_t span_count;
     size_t verified_count;
     struct static_file_span spans[];
@@ -34,10 +36,12 @@ bool static_download_init(struct static_response *s, struct arena *a)
 {
     struct static_download *d =
         arena_alloc(a, sizeof(*d) + (1 + s->part_count) * sizeof(d->spans[0]));
-    if (d != NULL)
-        d->spans[d->span_count++] = s->file->tail;
+    if (d == NULL)
+        return false;
+    d->spans[d->span_count++] = s->file->tail;
+    d->is_whole = s->part_count == 1 && s->parts->length == s->file->size;
     s->download = d;
-    return d != NULL;
+    return true;
 }
 
 static size_t at_most(uint64_t n, size_t max)
@@ -180,10 +184,28 @@ static struct static_file_span *span_at(struct static_download *d, uint64_t offs
     return &d->spans[d->span_count - 1];
 }
 
+/* Records the part's next bytes, which were just read. Those of an unchanged file need no checksum
+ * once that of the whole file is known. */
+static void record_copy(void *response, struct str data)
+{
+    const struct static_response *s = response;
+    struct static_download *d = s->download;
+    struct static_file *f = s->file;
+    if (d->is_whole && d->span_count == 1 && f->whole.length > 0 &&
+        !static_file_may_be_written(f)) {
+        d->spans[0] = f->whole;
+        return;
+    }
+    struct static_file_span *span = span_at(d, s->parts->offset);
+    span->checksum = crc64_add(span->checksum, data);
+    span->length += data.len;
+    if (span->length == f->size && !static_file_may_be_written(f))
+        f->whole = *span;
+}
+
 /* Returns the number of bytes sent, which may be 0. It leaves the end of the part, which may have to
  * wait for verify(). */
-static size_t transfer(struct proxy_request *r, struct static_response *s,
-                       struct static_file_span *span)
+static size_t transfer(struct proxy_request *r, struct static_response *s)
 {
     struct static_response_part *part = s->parts;
     const struct str ahead = s->download->ahead;
@@ -192,11 +214,11 @@ static size_t transfer(struct proxy_request *r, struct static_response *s,
     const struct bulk_transfer_source from = {.fd = s->file->fd,
                                               .offset = part->offset,
                                               .data = ahead.len > 0 ? ahead.p : NULL,
-                                              .checksum = &span->checksum};
+                                              .on_copy = record_copy,
+                                              .arg = s};
     const uint64_t max = part->length - STATIC_JOB_CHUNK / 2;
     const size_t sent =
         exchange_transfer(r->down, &from, ahead.len > 0 ? at_most(max, ahead.len) : max);
-    span->length += sent;
     static_response_advance(part, sent);
     return sent;
 }
@@ -215,16 +237,15 @@ static struct str next_bytes(const struct proxy_request *r, const struct static_
 static enum proxy_action copy(struct proxy_request *r, struct static_response *s)
 {
     struct static_download *d = s->download;
-    struct static_file_span *span = span_at(d, s->parts->offset);
-    size_t sent = transfer(r, s, span);
+    d->has_copied = true;
+    size_t sent = transfer(r, s);
     if (sent == 0) {
         const struct str data = next_bytes(r, s);
         const bool must_wait = needs_verifying(s, data.len);
         /* Bytes cannot wait in the worker's shared chunk. */
         if (data.len == 0 || (must_wait && d->ahead.len == 0))
             return start_read(r, s);
-        span->checksum = crc64_add(span->checksum, data);
-        span->length += data.len;
+        record_copy(s, data);
         if (must_wait)
             return verify(r, s, (struct static_file_span){0});
         write_bytes(r, s->parts, data);
@@ -243,8 +264,7 @@ static void send_snapshot(struct proxy_request *r, struct static_response *s)
     const struct static_file *f = s->file;
     struct str rest = {f->snapshot->data + s->parts->offset, (size_t)s->parts->length};
     const size_t sent = proxy_policy_send_file(r, f->snapshot, rest);
-    s->download->spans[0] =
-        (struct static_file_span){.length = f->size, .checksum = f->snapshot_checksum};
+    s->download->spans[0] = f->whole;
     static_response_advance(s->parts, sent);
     rest = str_skip(rest, sent);
     rest.len = at_most(rest.len, at_most(exchange_send_space(r->down), STATIC_JOB_CHUNK));
@@ -279,7 +299,7 @@ enum proxy_action static_download_step(struct proxy_request *r, struct static_re
         r->grpc.kind == GRPC_NONE)
         return send_file(r, s);
     /* Only copy() verifies, so a download that has copied bytes must end there. */
-    if (s->file->snapshot == NULL || s->download->span_count > 1)
+    if (s->file->snapshot == NULL || s->download->has_copied)
         return copy(r, s);
     send_snapshot(r, s);
     return PROXY_NEXT;

@@ -74,7 +74,7 @@ struct static_file {
     struct thread_queue_job closing;
     uint64_t bytes_read;                /* for responses */
     const struct memory_file *snapshot; /* the content, for as long as static_large.c has it */
-    uint64_t snapshot_checksum;
+    struct static_file_span whole;      /* empty until a download or the snapshot has read it all */
     char data[];
 };
 

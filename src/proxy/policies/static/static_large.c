@@ -108,7 +108,9 @@ static void on_copied(struct thread_queue_job *job)
         memory_file_count(e->snapshot, e->owner->descriptors, e->ns);
     e->is_copying = false;
     e->file->snapshot = e->snapshot;
-    e->file->snapshot_checksum = e->checksum;
+    if (e->snapshot != NULL)
+        e->file->whole =
+            (struct static_file_span){.length = e->file->size, .checksum = e->checksum};
     if (e->is_evicted)
         destroy(e);
 }
