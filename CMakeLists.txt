@@ -2,7 +2,7 @@ cmake_minimum_required(VERSION 3.25)
 if(NOT CMAKE_HOST_SYSTEM_NAME STREQUAL "Linux")
     message(FATAL_ERROR "DGate is Linux only, and this is ${CMAKE_HOST_SYSTEM_NAME}")
 endif()
-project(dgate VERSION 0.2.0 LANGUAGES C)
+project(dgate VERSION 0.3.0 LANGUAGES C)
 
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_C_COMPILER_LAUNCHER)
