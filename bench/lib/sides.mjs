@@ -52,12 +52,12 @@ export function compile(name) {
 
 // A program that listens on port, with what is common to all sides. log is a file for its standard output.
 export async function start(name, command, args, { port, path, dir, log, env, pollMs = 20 }) {
-    const output = openSync(log ?? '/dev/null', 'a');
+    const output = log ? openSync(log, 'a') : 'pipe';
     const child = spawn(command, args, { cwd: dir, env: { ...ENVIRONMENT, ...env }, stdio: ['ignore', output, 'pipe'] });
-    closeSync(output);
+    if (log) closeSync(output);
     let text = '';
     let ended = null;
-    child.stderr.on('data', (chunk) => (text = (text + chunk).slice(-4000)));
+    for (const stream of [child.stdout, child.stderr]) stream?.on('data', (chunk) => (text = (text + chunk).slice(-4000)));
     const exited = new Promise((done) => child.on('exit', () => done((ended = true))));
     const kill = () => child.kill(); // nginx ends its workers, which outlive it otherwise
     process.once('exit', kill);
