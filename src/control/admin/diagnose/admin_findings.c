@@ -84,7 +84,7 @@ static void warn_of_library(struct admin_request *rq)
         return;
     if (rq->warnings == NULL)
         rq->warnings = json_array();
-    (void)json_array_append_new(rq->warnings, json_string(env->library_warning));
+    json_push(rq->warnings, json_string(env->library_warning));
 }
 
 /* --- certificates --- */
