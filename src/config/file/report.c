@@ -62,37 +62,57 @@ static bool is_repeated(const struct report *r, const char *location, const char
     return false;
 }
 
-__attribute__((format(printf, 4, 0))) static void add_problem(struct report *r,
-                                                              enum model_problem_code code,
-                                                              const char *path, const char *fmt,
-                                                              va_list args)
+static void __attribute__((format(printf, 5, 0)))
+add_va(struct report *r, enum model_problem_code code, enum model_cause cause, const char *path,
+       const char *fmt, va_list args)
 {
     struct buf text;
     buf_init(&text, TEXT_MAX);
     bool ok = buf_vaddf(&text, fmt, args);
     char *location = report_location(r, path);
-    if (!is_repeated(r, location, buf_cstr(&text)))
+    if (!is_repeated(r, location, buf_cstr(&text))) {
         model_problems_add_as(&r->problems, code, location, "%s",
                               ok ? buf_cstr(&text) : "is not valid");
+        model_problems_set_cause(&r->problems, cause);
+    }
     free(location);
     buf_finish(&text);
+}
+
+static void __attribute__((format(printf, 5, 6)))
+add(struct report *r, enum model_problem_code code, enum model_cause cause, const char *path,
+    const char *fmt, ...)
+{
+    va_list args;
+    va_start(args, fmt);
+    add_va(r, code, cause, path, fmt, args);
+    va_end(args);
 }
 
 void report_problem(struct report *r, const char *path, const char *fmt, ...)
 {
     va_list args;
     va_start(args, fmt);
-    add_problem(r, MODEL_PROBLEM_INVALID_VALUE, path, fmt, args);
+    add_va(r, MODEL_PROBLEM_INVALID_VALUE, MODEL_CAUSE_OTHER, path, fmt, args);
     va_end(args);
 }
 
-void report_problem_as(struct report *r, enum model_problem_code code, const char *path,
-                       const char *fmt, ...)
+void report_value(struct report *r, const char *path, const char *fmt, ...)
 {
     va_list args;
     va_start(args, fmt);
-    add_problem(r, code, path, fmt, args);
+    add_va(r, MODEL_PROBLEM_INVALID_VALUE, MODEL_CAUSE_VALUE, path, fmt, args);
     va_end(args);
+}
+
+void report_unknown_key(struct report *r, const char *path, const char *similar, const char *rest)
+{
+    if (similar != NULL) {
+        add(r, REPORT_UNKNOWN_KEY, MODEL_CAUSE_TYPO, path, "unknown key; did you mean %s?%s",
+            similar, rest);
+    } else {
+        add(r, REPORT_UNKNOWN_KEY, MODEL_CAUSE_OTHER, path, "unknown key%s", rest);
+    }
 }
 
 void report_warning(struct report *r, const char *path, const char *fmt, ...)
@@ -150,7 +170,7 @@ void report_resource(struct report *r, const struct model_problems *problems)
         char *suffix = find_reported(r, p);
         (void)origins_heir(r->origins, p->path, heir);
         if (suffix == NULL)
-            report_problem_as(r, p->code, p->path, "%s%s", p->text, heir);
+            add(r, p->code, p->cause, p->path, "%s%s", p->text, heir);
         else if (heir[0] == '\0') /* the setting is wrong by itself */
             *suffix = '\0';
     }

@@ -25,15 +25,17 @@ char *report_location(const struct report *r, const char *path);
 
 void report_problem(struct report *r, const char *path, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+/* Like report_problem(), for a wrong or missing value. In a site, it gets an example. */
+void report_value(struct report *r, const char *path, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
 void report_warning(struct report *r, const char *path, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* The code of a key that the file's own syntax lacks. A resource has MODEL_PROBLEM_UNKNOWN_FIELD. */
 #define REPORT_UNKNOWN_KEY MODEL_PROBLEM_UNKNOWN_PARAMETER
 
-/* Like report_problem(), with a code. */
-void report_problem_as(struct report *r, enum model_problem_code code, const char *path,
-                       const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+/* Reports such a key. similar is the key to suggest, or NULL. rest ends the message. */
+void report_unknown_key(struct report *r, const char *path, const char *similar, const char *rest);
 
 /* Warns of an unknown key. similar is the key to suggest, or NULL. */
 void report_ignored_key(struct report *r, const char *path, const char *similar);

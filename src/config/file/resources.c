@@ -164,7 +164,7 @@ static bool inline_file(struct loader *d, json_t *entry, const char *path, const
     (void)snprintf(where, sizeof(where), "%s.%s", path, name);
     json_t *text = NULL;
     if (!json_is_string(file) || json_string_length(file) == 0)
-        report_problem(d->r, where, "expected the path of a file");
+        report_value(d->r, where, "expected the path of a file");
     else
         text = read_source(d, json_string_value(file), where);
     if (text != NULL && s->kind == MODEL_SECRET) {
@@ -173,7 +173,7 @@ static bool inline_file(struct loader *d, json_t *entry, const char *path, const
     }
     for (size_t i = 0; i < ARRAY_LEN(s->exclusive); i++) {
         if (remove_field(s->kind, entry, s->exclusive[i]))
-            report_problem(d->r, where, "must not be given together with %s", s->exclusive[i]);
+            report_value(d->r, where, "must not be given together with %s", s->exclusive[i]);
     }
     (void)json_object_del(entry, name);
     if (text != NULL)
@@ -228,7 +228,7 @@ static void load_list(struct loader *d, size_t k, const json_t *given, const cha
     json_t *list = json_ensure_array(loaded, list_kinds[k].name);
     const size_t n = json_array_size(given);
     if (!json_is_array(given))
-        report_problem(d->r, path, "expected a list, got %s", scalar_type_name(given));
+        report_value(d->r, path, "expected a list, got %s", scalar_type_name(given));
     for (size_t i = 0; i < n; i++) {
         char entry[ENTRY_PATH_BYTES];
         (void)snprintf(entry, sizeof(entry), "%s[%zu]", path, i);
@@ -262,8 +262,7 @@ static void check_names(struct loader *d, json_t *lists)
         char path[PATH_BYTES];
         (void)snprintf(path, sizeof(path), ROOT ".%.*s", STR_ARG(utf8_cut(name, SHOWN_MAX)));
         if (similar != NULL && d->r->strict) {
-            report_problem_as(d->r, REPORT_UNKNOWN_KEY, path, "unknown key; did you mean %s?",
-                              similar);
+            report_unknown_key(d->r, path, similar, "");
         } else {
             report_ignored_key(d->r, path, similar);
         }
@@ -274,7 +273,7 @@ json_t *resources_load(const struct resources_input *in, struct report *r)
 {
     json_t *initial = in->initial;
     if (initial != NULL && !json_is_null(initial) && !json_is_object(initial))
-        report_problem(r, ROOT, "expected a map of lists, got %s", scalar_type_name(initial));
+        report_value(r, ROOT, "expected a map of lists, got %s", scalar_type_name(initial));
     if (!json_is_object(initial) && in->top_level == NULL)
         return json_null();
     struct loader d = {.dir = in->dir, .default_ns = in->default_ns, .r = r};

@@ -491,10 +491,21 @@ enum model_problem_code {
 #undef X
 };
 
+/* The kind of mistake, which selects the hint for a site (config/file/sites/site_hints.h). Unlike a
+ * code, it is not public. */
+enum model_cause {
+    MODEL_CAUSE_VALUE,     /* the value is wrong or missing */
+    MODEL_CAUSE_NO_STRING, /* it has another type, and the message does not suggest quotes */
+    MODEL_CAUSE_NO_NUMBER,
+    MODEL_CAUSE_TYPO,  /* the key is unknown, and the message names a similar one */
+    MODEL_CAUSE_OTHER, /* a conflict, an unreadable file, or a mistake whose message has the fix */
+};
+
 /* Validation problems of one input. Each has a code, a path ("routes[0].paths[1]") and a
  * message. */
 struct model_problem {
     enum model_problem_code code;
+    enum model_cause cause;
     char *path;
     char *text;
 };
@@ -513,8 +524,9 @@ void model_problems_add_as(struct model_problems *ps, enum model_problem_code co
                            const char *path, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 
-/* Sets the code of the problem that was just added. */
+/* Set the code or the cause of the problem that was just added. */
 void model_problems_set_code(struct model_problems *ps, enum model_problem_code code);
+void model_problems_set_cause(struct model_problems *ps, enum model_cause cause);
 
 /* Returns the public name of the code, such as "unknown_field". */
 const char *model_problems_code_name(enum model_problem_code code);

@@ -53,6 +53,12 @@ void model_problems_set_code(struct model_problems *ps, enum model_problem_code 
         ps->v[ps->n - 1].code = code;
 }
 
+void model_problems_set_cause(struct model_problems *ps, enum model_cause cause)
+{
+    if (ps->n > 0 && ps->n <= MODEL_PROBLEMS_MAX)
+        ps->v[ps->n - 1].cause = cause;
+}
+
 const char *model_problems_code_name(enum model_problem_code code)
 {
     static const char *const names[] = {

@@ -115,6 +115,12 @@ const GUESSES = [
     ['headers: {request: {X-Client: {client}}}', /put it in quotes$/],
     ['cors: {origins: "*", maxAge: 600}', /^cors\.maxAge: .*"10m"$/],
     ['headers: {request: {Host: a}}', /write rewrite: \{host: /],
+    ['auth: {keys: {deploy: short}}', /openssl rand -hex 32; write auth: \{keys: /],
+    ['auth: {usrs: {}}', /^auth\.usrs: /],
+    ['auth: {basic: {relm: a}}', /^auth\.basic\.relm: unknown field; did you mean realm\?/],
+    ['cors: {origins: "*", credentials: true}', /list the origins$/],
+    ['rawPathFallback: true', /without rawPath$/],
+    ['certFile: ./none.pem', /cannot read [^;]*$/],
     ['zzz: 1', /"Common settings"/],
 ];
 

@@ -149,9 +149,9 @@ bool key_names_reject_stray(const char *name, struct report *r)
 {
     if (r->origins == NULL || str_starts(str_of(name), STR("x-")))
         return false;
-    report_problem_as(r, REPORT_UNKNOWN_KEY, name,
-                      "unknown key at the top level; if it belongs to a site, indent it with plain "
-                      "spaces. Keys for YAML anchors must start with x-");
+    report_unknown_key(r, name, NULL,
+                       " at the top level; if it belongs to a site, indent it with plain "
+                       "spaces. Keys for YAML anchors must start with x-");
     return true;
 }
 
@@ -164,12 +164,9 @@ static void report_unknown(const char *map, const char *path, struct str name, s
     const char *shown = is_child_of(known, map) ? keys_last_name(known) : known;
     const bool in_admin = str_starts(str_of(path), STR("admin."));
     if (suggested != NULL && (in_admin || keys_is_guard(suggested))) {
-        report_problem_as(r, REPORT_UNKNOWN_KEY, path,
-                          "unknown key; did you mean %s? Ignoring it would disable a protection",
-                          shown);
+        report_unknown_key(r, path, shown, " Ignoring it would disable a protection");
     } else if (in_admin) {
-        report_problem_as(r, REPORT_UNKNOWN_KEY, path,
-                          "unknown key: remove it; unknown keys are not allowed under admin");
+        report_unknown_key(r, path, NULL, ": remove it; unknown keys are not allowed under admin");
     } else if (*map == '\0' && key_names_reject_stray(path, r)) {
         return;
     } else {
@@ -188,9 +185,8 @@ static void check_map(const char *map, json_t *object, struct report *r)
         if (whole && keys_find(str_of(path)) != NULL)
             continue;
         if (is_meant_to_encrypt(map, name, json_object_iter_value(it))) {
-            report_problem_as(r, REPORT_UNKNOWN_KEY, path,
-                              "unknown key; did you mean storage.encryption_key_file? Ignoring it "
-                              "would leave secrets unencrypted");
+            report_unknown_key(r, path, "storage.encryption_key_file",
+                               " Ignoring it would leave secrets unencrypted");
         } else {
             report_unknown(map, path, name, r);
         }
@@ -210,8 +206,7 @@ static void check_users(const char *path, const json_t *users, struct report *r)
                 continue;
             (void)snprintf(of_user, sizeof(of_user), "%s[%zu]", path, i);
             (void)key_names_join(whole, of_user, str_of(key));
-            report_problem_as(r, REPORT_UNKNOWN_KEY, whole,
-                              "unknown key; a user has username and password");
+            report_unknown_key(r, whole, NULL, "; a user has username and password");
         }
     }
 }

@@ -143,8 +143,8 @@ static void check_replication(struct translator *d, json_t *map)
             i++;
         (void)key_names_join(path, "admin.replication", str_of(name));
         if (i == ARRAY_LEN(known))
-            report_problem_as(d->r, REPORT_UNKNOWN_KEY, path,
-                              "unknown key: remove it; unknown keys are not allowed under admin");
+            report_unknown_key(d->r, path, NULL,
+                               ": remove it; unknown keys are not allowed under admin");
     }
     if (bootstrap != NULL && !scalar_bool(bootstrap, true, &on))
         report_type(d, REPLICATION("bootstrap_cluster"), "true or false", bootstrap);

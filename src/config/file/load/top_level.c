@@ -104,7 +104,7 @@ void top_level_read(struct top_level *t, json_t *tree, struct report *r)
     {
         const char *similar = similar_key(key);
         if (similar != NULL && (t->lists != NULL || r->strict) && !key_names_is_setting(key)) {
-            report_problem_as(r, REPORT_UNKNOWN_KEY, key, "unknown key; did you mean %s?", similar);
+            report_unknown_key(r, key, similar, "");
             (void)json_object_del(tree, key);
         }
     }

@@ -124,7 +124,7 @@ static void add_key(struct site_block *b, const char *key, json_t *value, bool i
     } else if (before != NULL) {
         report_problem(r, place, "is given twice, also as %s", before->key);
     } else if (json_is_null(value)) {
-        report_problem(r, place, "has no value: give one, or remove the key");
+        report_value(r, place, "has no value: give one, or remove the key");
     } else {
         s.place = mem_strdup(place);
         if ((json_is_string(value) || json_is_integer(value)) && site_block_takes_list(s.name))
@@ -169,10 +169,10 @@ void site_block_read(struct site_block *b, json_t *value, const char *place, boo
                                              mem_strdup(place)};
         vec_push(b, s);
     } else if (!json_is_object(value)) {
-        report_problem(r, place,
-                       "expected an upstream (localhost:3000), a folder (./public), a module "
-                       "(./app.ts) or a map, got %s",
-                       scalar_type_name(value));
+        report_value(r, place,
+                     "expected an upstream (localhost:3000), a folder (./public), a module "
+                     "(./app.ts) or a map, got %s",
+                     scalar_type_name(value));
     }
     json_object_foreach(value, key, member)
     {

@@ -1,6 +1,7 @@
 /* The expansion, the resources' decoders and the server's keys all report problems. Only the first
  * knows about sites, so hints are added afterwards: a problem's location leads to the setting in the
- * file, and the keys in that setting select an example. */
+ * file, and the keys in that setting select an example. The problem's code and cause decide whether it
+ * gets one. */
 #include "config/file/sites/site_hints.h"
 
 #include <stdarg.h>
@@ -11,6 +12,7 @@
 #include "config/file/sites/site_examples.h"
 #include "config/file/sites/site_shapes.h"
 #include "config/model/fields/fields.h"
+#include "config/model/fields/scalar.h"
 #include "config/model/policies/policies.h"
 #include "config/model/suggestion.h"
 #include "core/base/container.h"
@@ -37,13 +39,13 @@ void site_hints_report_unknown(const char *key, const char *instead, const char 
                                struct report *r)
 {
     if (instead != NULL)
-        report_problem(r, place, "is not a key of a site: %s", instead);
+        report_value(r, place, "is not a key of a site: %s", instead);
     else if (site_block_is_path(key))
         report_problem(r, place, "paths do not nest: write the whole pattern below the host");
     else if (site_block_owner_of(str_of(key), true, NULL) != SITE_BLOCK_UNKNOWN)
         report_problem(r, place, "applies to the whole site: write it below the host");
     else if (!site_shapes_report_glob(key, place, r))
-        report_problem_as(r, REPORT_UNKNOWN_KEY, place, "unknown key");
+        report_unknown_key(r, place, NULL, "");
 }
 
 /* --- from a location to an example --- */
@@ -280,33 +282,8 @@ static void explain_key(char **message, const struct subject *s)
     }
 }
 
-/* Returns true if a message says that a value has the wrong form, and shows no fix. Conflicts and
- * missing files need no example. */
-static bool wants_example(struct str text)
+static void rephrase(char **message, json_t *text)
 {
-    static const char *const signs[] = {"expected ", "unknown ", "required",   "must ",    "needs ",
-                                        "is not a",  "no value", "is missing", "reserved", "PEM"};
-    static const char *const fixes[] = {" write ", ": remove ", "a map such as", "hash-password"};
-    bool found = false;
-    for (size_t i = 0; i < ARRAY_LEN(signs); i++)
-        found = found || str_contains(text, str_of(signs[i]));
-    for (size_t i = 0; i < ARRAY_LEN(fixes); i++)
-        found = found && !str_contains(text, str_of(fixes[i]));
-    return found;
-}
-
-/* YAML reads 1 as a number, and {client} as a map. */
-static bool lacks_quotes(struct str text, json_t *value)
-{
-    return str_starts(text, STR("expected a string")) && !str_contains(text, STR("quotes")) &&
-           (json_is_number(value) || json_is_null(json_object_iter_value(json_object_iter(value))));
-}
-
-static void replace_start(char **message, const char *start, const char *instead)
-{
-    if (!str_starts(str_of(*message), str_of(start)))
-        return;
-    json_t *text = json_sprintf("%s%s", instead, *message + strlen(start));
     if (text != NULL) {
         free(*message);
         *message = mem_strdup(json_string_value(text));
@@ -315,46 +292,48 @@ static void replace_start(char **message, const char *start, const char *instead
 }
 
 /* The decoders of resources do not know the values that only sites accept. */
-static void add_site_values(char **message, const struct subject *s)
+static void add_site_values(struct model_problem *p, const struct subject *s)
 {
-    if (fields_is_spelling("rateLimit", s->key))
-        replace_start(message, "expected an integer", "expected a rate");
-    if (fields_is_spelling("auth", s->key) && !s->in_policies && s->inner.len == s->last.len + 1) {
-        replace_start(message, "unknown field; valid fields: ",
-                      "unknown field; valid fields: users, usersFile, keys, ");
-    }
+    const char *fields = strstr(p->text, ": ");
+    if (p->cause == MODEL_CAUSE_NO_NUMBER && fields_is_spelling("rateLimit", s->key))
+        rephrase(&p->text, json_sprintf("expected a rate, got %s", scalar_type_name(s->value)));
+    else if (p->code == MODEL_PROBLEM_UNKNOWN_FIELD && fields != NULL &&
+             fields_is_spelling("auth", s->key) && !s->in_policies &&
+             s->inner.len == s->last.len + 1)
+        rephrase(&p->text, json_sprintf("%.*s: users, usersFile, keys,%s", (int)(fields - p->text),
+                                        p->text, fields + 1));
 }
 
-static void explain_value(char **message, const struct subject *s)
+/* YAML reads 1 as a number, and {client} as a map. */
+static bool lacks_quotes(json_t *value)
 {
-    add_site_values(message, s);
-    const struct str text = str_of(*message);
+    return json_is_number(value) || json_is_null(json_object_iter_value(json_object_iter(value)));
+}
+
+static void explain_value(struct model_problem *p, const struct subject *s)
+{
     const struct site_examples_row *row = find_example(s);
     const bool is_nested = s->last.p != s->key.p;
-    if (is_nested && lacks_quotes(text, s->value)) {
-        say(message, "put it in quotes");
-    } else if (row != NULL && wants_example(text)) {
+    add_site_values(p, s);
+    if (is_nested && p->cause == MODEL_CAUSE_NO_STRING && lacks_quotes(s->value)) {
+        say(&p->text, "put it in quotes");
+    } else if (row != NULL && p->cause != MODEL_CAUSE_OTHER) {
         /* An example that lacks the wrong field does not help with it. */
         if (!is_nested || str_contains(str_of(row->line), s->last) ||
             site_examples_find_within(s->key, s->last) != NULL ||
-            (str_starts(text, STR("unknown ")) && !str_ends(text, STR("?"))))
-            (void)say_example(message, s, row);
+            (p->code == MODEL_PROBLEM_UNKNOWN_FIELD && p->cause != MODEL_CAUSE_TYPO))
+            (void)say_example(&p->text, s, row);
     }
 }
 
-static bool has_guess(const char *message)
-{
-    return str_contains(str_of(message), STR("; did you mean "));
-}
-
 /* Explains an unknown key at the top level, or directly below "proxy". */
-static void explain_stray(char **message, struct str path)
+static void explain_stray(char **message, struct str path, bool is_typo)
 {
     const bool in_proxy = str_starts(path, STR("proxy."));
     const struct subject s = {.level = AT_TOP,
                               .key = in_proxy ? str_skip(path, strlen("proxy.")) : path};
     const struct site_examples_row *row = site_examples_find(s.key);
-    if ((has_guess(*message) && (in_proxy || !is_setting(s.key))) || str_contains(s.key, STR(".")))
+    if ((is_typo && (in_proxy || !is_setting(s.key))) || str_contains(s.key, STR(".")))
         return;
     if (row == NULL && is_setting(s.key))
         say(message, "sites have that setting: move it below a host");
@@ -368,7 +347,7 @@ static void hide_credential(struct model_problem *p, const struct subject *s)
 {
     const size_t dot = str_index(s->inner, '.', 1);
     if (!fields_is_spelling("auth", s->key) || s->inner.len == 0 ||
-        p->code != MODEL_PROBLEM_UNKNOWN_FIELD)
+        p->code != MODEL_PROBLEM_UNKNOWN_FIELD || p->cause == MODEL_CAUSE_TYPO)
         return;
     if (str_starts_nocase(s->inner, STR(".key.")) || str_starts_nocase(s->inner, STR(".basic.")))
         p->path[s->inner.p + dot - p->path] = '\0';
@@ -391,15 +370,13 @@ void site_hints_add(json_t *sites, struct report *r)
         const struct str path = after_line(r, p->path);
         if (str_starts(path, STR("sites."))) {
             const struct subject s = find_subject(sites, str_skip(path, strlen("sites")));
-            const bool is_misspelled = has_guess(p->text);
             if (p->code == REPORT_UNKNOWN_KEY)
                 explain_key(&p->text, &s);
             else
-                explain_value(&p->text, &s);
-            if (!is_misspelled)
-                hide_credential(p, &s);
+                explain_value(p, &s);
+            hide_credential(p, &s);
         } else if (sites != NULL && p->code == REPORT_UNKNOWN_KEY) {
-            explain_stray(&p->text, path);
+            explain_stray(&p->text, path, p->cause == MODEL_CAUSE_TYPO);
         }
     }
     for (size_t i = 0; i < r->warnings.n; i++) {
@@ -409,7 +386,7 @@ void site_hints_add(json_t *sites, struct report *r)
         char *location = mem_dup(w->text, w->stray_len); /* a hint replaces the text */
         const struct str path = after_line(r, location);
         if (path.len > 0)
-            explain_stray(&w->text, path);
+            explain_stray(&w->text, path, false);
         free(location);
     }
 }

@@ -110,7 +110,7 @@ static json_t *read_map(const struct use *u, json_t *map)
                            ? "expected a module, a list of them or false; write guard: ./staff.ts"
                            : "expected a path, or a map such as {payloadFile: ./app.ts}");
     } else if (name != NULL && !model_name_valid(json_text_str(name), MODEL_NAME_MAX)) {
-        report_problem(u->d->out->r, u->place, "expected a name of 1 to %d bytes", MODEL_NAME_MAX);
+        report_value(u->d->out->r, u->place, "expected a name of 1 to %d bytes", MODEL_NAME_MAX);
     } else if (site_target_check_path(u->d->out, file, u->place)) {
         json_t *options = take(rest, "options");
         const bool is_bare = options == NULL && (name != NULL || json_object_size(rest) > 0);

@@ -78,7 +78,7 @@ static void read_name(struct site *s, const struct site_block *b, char name[SITE
     if (given != NULL && model_name_valid(text, MODEL_NAME_MAX))
         memcpy(name, text.p, text.len + 1);
     else if (given != NULL)
-        report_problem(s->out->r, given->place, "expected a name of 1 to %d bytes", MODEL_NAME_MAX);
+        report_value(s->out->r, given->place, "expected a name of 1 to %d bytes", MODEL_NAME_MAX);
 }
 
 /* Names the service or module of a path. That of all paths must differ from the site's. */
@@ -160,8 +160,8 @@ static void set_service(struct route *r)
 static void list_modules(struct route *r, const struct site_block_setting *listed, json_t *list)
 {
     if (listed != NULL && !json_is_array(listed->value)) {
-        report_problem(r->site->out->r, listed->place, "expected a list of module names, got %s",
-                       scalar_type_name(listed->value));
+        report_value(r->site->out->r, listed->place, "expected a list of module names, got %s",
+                     scalar_type_name(listed->value));
     }
     for (size_t i = 0; listed != NULL && i < json_array_size(listed->value); i++) {
         site_output_origin(&r->entry, listed->place, "modules[%zu]", json_array_size(list));
@@ -195,7 +195,7 @@ static void check_policies(struct site *s, const struct site_block *b)
         return;
     json_each_member (key, value, given->value) {
         if (json_is_null(value))
-            report_problem(s->out->r, given->place, "%s has no value: false disables it", key);
+            report_value(s->out->r, given->place, "%s has no value: false disables it", key);
     }
     site_users_check_policies(given, s->out->r);
 }
@@ -216,8 +216,8 @@ static void merge_policies(struct route *r, const struct site_block *b, json_t *
     if (given == NULL)
         return;
     if (!json_is_object(given->value)) {
-        report_problem(r->site->out->r, given->place, "expected a map of policies, got %s",
-                       scalar_type_name(given->value));
+        report_value(r->site->out->r, given->place, "expected a map of policies, got %s",
+                     scalar_type_name(given->value));
     }
     json_each_member (key, value, given->value) {
         const char *before = NULL;
@@ -294,8 +294,8 @@ static void set_folder(struct route *r, json_t *policies)
     }
     if (given != NULL && (has_root || !json_is_object(given))) {
         if (target == r->own || is_inherited) {
-            report_problem(r->site->out->r, folder->place,
-                           "is the root of the static policy, which must be a map without root");
+            report_value(r->site->out->r, folder->place,
+                         "is the root of the static policy, which must be a map without root");
         }
         return;
     }
@@ -398,7 +398,7 @@ static void set_redirect_status(struct route *r, const struct site_block_setting
     int64_t status = 0;
     if (!scalar_int(given->value, true, &status) ||
         (status != 301 && status != 307 && status != 308)) {
-        report_problem(r->site->out->r, given->place, "expected true, false, 301, 307 or 308");
+        report_value(r->site->out->r, given->place, "expected true, false, 301, 307 or 308");
     } else if (has_either(r, "redirectHttpsStatus")) {
         report_problem(r->site->out->r, given->place, "is a status: remove redirectHttpsStatus");
     } else {
@@ -646,8 +646,8 @@ static void add_routes(struct site *s)
     else if (!s->has_all_paths && needs_not_found)
         add_not_found(s, rest);
     else if (!has_paths && s->out->r->problems.n == 0)
-        report_problem(s->out->r, b->place,
-                       "needs upstream, folder, module, redirect, respond or a path");
+        report_value(s->out->r, b->place,
+                     "needs upstream, folder, module, redirect, respond or a path");
     add_fallbacks(s, rest->route);
     if (s->has_all_paths || needs_not_found || responds(b))
         site_checks_note_catch_all(s->out, s->given->host, s->ns);

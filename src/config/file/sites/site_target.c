@@ -34,9 +34,9 @@ static json_t *url_of(struct site_output *out, json_t *value, const struct site_
         return json_incref(value);
     if (colon > 0 && colon < authority.len)
         return json_sprintf("http://%s", text.p);
-    report_problem(out->r, place,
-                   "expected an upstream with a port or a scheme, such as localhost:3000; a folder "
-                   "starts with ./ or /");
+    report_value(out->r, place,
+                 "expected an upstream with a port or a scheme, such as localhost:3000; a folder "
+                 "starts with ./ or /");
     return NULL;
 }
 
@@ -81,8 +81,8 @@ bool site_target_check_path(struct site_output *out, const json_t *value, const 
 {
     if (json_string_length(value) > 0)
         return true;
-    report_problem(out->r, place, "expected a path, got %s",
-                   json_is_string(value) ? "an empty string" : scalar_type_name(value));
+    report_value(out->r, place, "expected a path, got %s",
+                 json_is_string(value) ? "an empty string" : scalar_type_name(value));
     return false;
 }
 

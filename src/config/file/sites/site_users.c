@@ -83,6 +83,8 @@ static const char *add_key(struct users *u, struct str caller, struct str key)
 /* Null is what remains after the last line is deleted. */
 static void read_map(struct users *u, json_t *map, add_fn add, const char *example)
 {
+    /* A user's problem already says how to create a hash. */
+    __typeof__(report_value) *report = add == add_key ? report_value : report_problem;
     size_t number = 0;
     if (!json_is_object(map) && !json_is_null(map) &&
         !(json_is_array(map) && json_array_size(map) == 0))
@@ -94,11 +96,11 @@ static void read_map(struct users *u, json_t *map, add_fn add, const char *examp
             continue;
         /* The secret is in the name of {KEY: caller}, and of {user:password}. */
         if (strlen(name) >= KEY_MIN || strchr(name, ':') != NULL || json_is_null(value)) {
-            report_problem(u->out->r, u->place, "entry %zu: %s", number, why);
+            report(u->out->r, u->place, "entry %zu: %s", number, why);
             continue;
         }
         json_t *place = json_sprintf("%s.%s", u->place, name);
-        report_problem(u->out->r, json_string_value(place), "%s", why);
+        report(u->out->r, json_string_value(place), "%s", why);
         json_decref(place);
     }
 }
@@ -136,7 +138,7 @@ static void read_file(struct users *u, json_t *value)
         str_contains(name, STR(":{")) ||
         !file_text_join(path, name.p[0] == '/' ? "" : u->out->dir,
                         name.p + (str_starts(name, STR("./")) ? 2 : 0))) {
-        report_problem(r, u->place, "expected the path of an htpasswd file, such as ./htpasswd");
+        report_value(r, u->place, "expected the path of an htpasswd file, such as ./htpasswd");
         return;
     }
     if (r->users_files == NULL)
@@ -144,7 +146,7 @@ static void read_file(struct users *u, json_t *value)
     json_push(r->users_files, json_text_string(str_of(path)));
     buf_init(&text, FILE_MAX);
     if (stat(path, &st) == 0 && !S_ISREG(st.st_mode)) /* it is read more than once */
-        report_problem(r, u->place, "%s is not a regular file", path);
+        report_value(r, u->place, "%s is not a regular file", path);
     else if (file_text_read_utf8(path, &text, &e) != ERR_OK)
         report_problem(r, u->place, "cannot read %s: %s", path, e.msg);
     else

@@ -79,10 +79,10 @@ static void check_domain_field(struct report *r, const struct site_key *k,
         named += !site_address_is_any(&k->v[i]) && (is_priority || k->v[i].is_https);
     }
     if (!is_priority && secure < (str_starts(s->name, STR("client")) ? k->n : 1)) {
-        report_problem(r, s->place, "needs HTTPS: %s",
-                       k->n == 1 && !site_address_is_any(&k->v[0])
-                           ? "remove http:// from the site"
-                           : "start each address with https://");
+        report_value(r, s->place, "needs HTTPS: %s",
+                     k->n == 1 && !site_address_is_any(&k->v[0])
+                         ? "remove http:// from the site"
+                         : "start each address with https://");
     } else if ((is_priority || orders) && named == 0) {
         report_problem(r, s->place, "has no effect in a site for any host: name the hosts");
     }
@@ -167,9 +167,9 @@ static void complete_domain(struct expansion *x, const struct host *h)
                        "ACME supports only public host names: set certFile and keyFile, or start "
                        "the site with http://");
     } else if (is_wildcard && !domain_has(h, "dns01")) {
-        report_problem(x->out.r, h->https_place,
-                       "a wildcard needs a DNS provider for ACME: set dns01, or certFile and "
-                       "keyFile, or start the site with http://");
+        report_value(x->out.r, h->https_place,
+                     "a wildcard needs a DNS provider for ACME: set dns01, or certFile and "
+                     "keyFile, or start the site with http://");
     }
     site_output_set(&h->domain, "acme", json_true(), h->https_place);
     if (!domain_has(h, "dns01") && is_below_wildcard(x, h)) {

@@ -16,4 +16,8 @@ struct field_rules {
 void field_rules_report(struct field_rules *r, const char *field, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* The same for a valid value that does not fit the other fields. */
+void field_rules_conflict(struct field_rules *r, const char *field, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+
 #endif

@@ -81,6 +81,7 @@ static void wrong_type(struct decoding *d, const struct fields_field *f, int ind
         d->source == MODEL_FROM_CONFIG && (json_is_number(value) || json_is_boolean(value));
     report(d, str_of(f->name), index, "expected %s, got %s%s", expected, scalar_type_name(value),
            quote ? "; put it in quotes" : "");
+    model_problems_set_cause(d->problems, quote ? MODEL_CAUSE_VALUE : MODEL_CAUSE_NO_STRING);
 }
 
 /* Returns a copy of a string value, in upper case for FIELDS_UPPER. Reports a problem and returns
@@ -206,6 +207,7 @@ static void decode_int(struct decoding *d, const struct fields_field *f, const j
     if (!scalar_number(value, d->source == MODEL_FROM_CONFIG, f->unit, &n)) {
         report(d, name, NO_INDEX, "expected %s, got %s", scalar_number_name(f->unit),
                scalar_type_name(value));
+        model_problems_set_cause(d->problems, MODEL_CAUSE_NO_NUMBER);
     } else if (n < f->min || n > f->max) {
         report(d, name, NO_INDEX, "must be %lld to %lld", scalar_number_shown(f->unit, f->min),
                scalar_number_shown(f->unit, f->max));
@@ -251,6 +253,7 @@ static void decode_duration(struct decoding *d, const struct fields_field *f,
         scalar_int(given->value, d->source == MODEL_FROM_CONFIG, &bare) &&
         model_duration_parse_unit_hint(bare, hint)) {
         report(d, name, NO_INDEX, "%s", hint);
+        model_problems_set_cause(d->problems, MODEL_CAUSE_OTHER);
     } else if (!scalar_duration(given->value, d->source == MODEL_FROM_CONFIG, in_ms ? NS_PER_MS : 1,
                                 &ns)) {
         report(d, name, NO_INDEX,
@@ -538,6 +541,7 @@ static void unknown_field(struct decoding *d, struct str key)
         report(d, utf8_cut(key, QUOTED_MAX), NO_INDEX, "unknown field; a %s has: %s",
                model_kind_name(d->r->kind), buf_cstr(&names));
     model_problems_set_code(d->problems, MODEL_PROBLEM_UNKNOWN_FIELD);
+    model_problems_set_cause(d->problems, n.best != NULL ? MODEL_CAUSE_TYPO : MODEL_CAUSE_VALUE);
     buf_finish(&names);
 }
 

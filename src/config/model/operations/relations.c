@@ -34,8 +34,8 @@ static const char *first_hashing_balancer(void)
 static void check_balance(struct field_rules *r, const struct model_service *s)
 {
     if (s->hash_on[0] != '\0' && !model_balance_uses_hash_key(s->balance))
-        field_rules_report(r, "hashOn", "has no effect without \"balance\": \"%s\"",
-                           first_hashing_balancer());
+        field_rules_conflict(r, "hashOn", "has no effect without \"balance\": \"%s\"",
+                             first_hashing_balancer());
     if (s->weights.n != 0 && s->weights.n != s->urls.n)
         field_rules_report(r, "weights", "must have as many elements as urls: %zu, not %zu",
                            s->urls.n, s->weights.n);
@@ -46,7 +46,7 @@ static void check_unused(struct field_rules *r, const char *name, int64_t value)
 {
     const struct fields_field *f = fields_find(MODEL_SERVICE, str_of(name), MODEL_FROM_STORE);
     if (value != f->default_int)
-        field_rules_report(r, name, "has no effect without healthPath");
+        field_rules_conflict(r, name, "has no effect without healthPath");
 }
 
 static void check_health(struct field_rules *r, const struct model_service *s)
@@ -54,13 +54,13 @@ static void check_health(struct field_rules *r, const struct model_service *s)
     if (service_upstream_has_health_check(s))
         return;
     if (s->fail_fast && s->max_fails == 0)
-        field_rules_report(r, "failFast", "has no effect without maxFails or healthPath");
+        field_rules_conflict(r, "failFast", "has no effect without maxFails or healthPath");
     check_unused(r, "healthInterval", s->health_interval_ns);
     check_unused(r, "healthTimeout", s->health_timeout_ns);
     check_unused(r, "healthyThreshold", s->healthy_threshold);
     check_unused(r, "unhealthyThreshold", s->unhealthy_threshold);
     if (s->health_statuses.n > 0)
-        field_rules_report(r, "healthStatuses", "has no effect without healthPath");
+        field_rules_conflict(r, "healthStatuses", "has no effect without healthPath");
 }
 
 static void check_limits(struct field_rules *r, const struct model_route *route)
@@ -70,16 +70,16 @@ static void check_limits(struct field_rules *r, const struct model_route *route)
     const bool has_rate = route->rate_limit > 0 || route->rates.windows.n > 0;
     const bool limited = has_rate || route->max_concurrent > 0;
     if (route->rate_limit == 0 && route->rate_burst > 0)
-        field_rules_report(r, "rateBurst", "has no effect without rateLimit");
+        field_rules_conflict(r, "rateBurst", "has no effect without rateLimit");
     if (route->rate_limit == 0 && route->rate_period_ns != MODEL_RATE_PERIOD_NS)
-        field_rules_report(r, "ratePeriod", "has no effect without rateLimit");
+        field_rules_conflict(r, "ratePeriod", "has no effect without rateLimit");
     if (!has_rate && route->rate_scope != RATE_NODE)
-        field_rules_report(r, "rateScope", "has no effect without rateLimit or rateWindows");
+        field_rules_conflict(r, "rateScope", "has no effect without rateLimit or rateWindows");
     if (route->rate_scope == RATE_NODE && route->rate_block > 0)
-        field_rules_report(r, "rateBlock", "has no effect without rateScope cluster");
+        field_rules_conflict(r, "rateBlock", "has no effect without rateScope cluster");
     if (!limited && route->limit_by[0] != '\0')
-        field_rules_report(r, "limitBy",
-                           "has no effect without rateLimit, rateWindows or maxConcurrent");
+        field_rules_conflict(r, "limitBy",
+                             "has no effect without rateLimit, rateWindows or maxConcurrent");
     if (rate_check(&rate, &e) != ERR_OK)
         field_rules_report(r, "rateBurst", "%s", e.msg);
 }
@@ -87,10 +87,10 @@ static void check_limits(struct field_rules *r, const struct model_route *route)
 static void check_raw_path(struct field_rules *r, const struct model_route *route)
 {
     if (route->raw_path && route->strip_path)
-        field_rules_report(r, "rawPath",
-                           "cannot be combined with stripPath, which changes the path");
+        field_rules_conflict(r, "rawPath",
+                             "cannot be combined with stripPath, which changes the path");
     if (route->raw_path_fallback && !route->raw_path)
-        field_rules_report(r, "rawPathFallback", "has no effect without rawPath");
+        field_rules_conflict(r, "rawPathFallback", "has no effect without rawPath");
 }
 
 /* Checks the fields that a canary needs and that other modules must not set. */
@@ -112,32 +112,32 @@ static void check_canary(struct field_rules *r, const struct model_module *m)
         return;
     }
     if (m->share != 0)
-        field_rules_report(r, "share", "has no effect without versionOf");
+        field_rules_conflict(r, "share", "has no effect without versionOf");
     if (m->header[0] != '\0')
-        field_rules_report(r, "header", "has no effect without versionOf");
+        field_rules_conflict(r, "header", "has no effect without versionOf");
     if (m->cookie[0] != '\0')
-        field_rules_report(r, "cookie", "has no effect without versionOf");
+        field_rules_conflict(r, "cookie", "has no effect without versionOf");
     for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
         const struct fields_field *f =
             fields_find(MODEL_MODULE, str_of(others[i]), MODEL_FROM_STORE);
         if (values[i] != f->default_int)
-            field_rules_report(r, others[i], "has no effect without versionOf");
+            field_rules_conflict(r, others[i], "has no effect without versionOf");
     }
 }
 
 static void check_schedules(struct field_rules *r, const struct model_module *m)
 {
     if (m->schedules.n > SCHEDULES_MAX)
-        field_rules_report(r, "schedules", "has more than %d expressions", SCHEDULES_MAX);
+        field_rules_conflict(r, "schedules", "has more than %d expressions", SCHEDULES_MAX);
     if (m->schedules.n > 0 && m->version_of[0] != '\0')
-        field_rules_report(r, "schedules",
-                           "cannot be set on a canary: scheduled runs use the stable module");
+        field_rules_conflict(r, "schedules",
+                             "cannot be set on a canary: scheduled runs use the stable module");
 }
 
 static void check_workers_mode(struct field_rules *r, const struct model_module *m)
 {
     if (m->bindings != NULL && !m->is_worker)
-        field_rules_report(r, "bindings", "has no effect without workersMode");
+        field_rules_conflict(r, "bindings", "has no effect without workersMode");
 }
 
 static const char *text_of(const struct model_resource *r, const struct fields_field *f)
@@ -208,9 +208,9 @@ static void check_http2(struct field_rules *r, const struct model_service *s)
                  str_starts(str_of(s->urls.v[i]), STR("tls:"));
     }
     if (s->http2_only)
-        field_rules_report(r, "http2", "has no effect with http2Only");
+        field_rules_conflict(r, "http2", "has no effect with http2Only");
     else if (!secure)
-        field_rules_report(
+        field_rules_conflict(
             r, "http2", "has no effect without an https URL; use http2Only for HTTP/2 without TLS");
 }
 
@@ -224,9 +224,9 @@ static void check_dns01(struct field_rules *r, const struct model_domain *d)
                                  s->delay_ns != 0 || has_timeout))
         field_rules_report(r, "dns01.name", "is required: the DNS provider's module");
     if (s->module[0] != '\0' && !d->acme)
-        field_rules_report(r, "dns01", "has no effect without \"acme\": true");
+        field_rules_conflict(r, "dns01", "has no effect without \"acme\": true");
     if (s->check == MODEL_DNS01_NONE && has_timeout)
-        field_rules_report(r, timeout->name, "has no effect with propagationCheck none");
+        field_rules_conflict(r, timeout->name, "has no effect with propagationCheck none");
 }
 
 static void check_acme(struct field_rules *r, const struct model_domain *d)
@@ -235,17 +235,17 @@ static void check_acme(struct field_rules *r, const struct model_domain *d)
     if (!d->acme)
         return;
     if (d->cert[0] != '\0')
-        field_rules_report(r, "acme", "cannot be combined with cert");
+        field_rules_conflict(r, "acme", "cannot be combined with cert");
     if (d->patterns.n > ACME_NAMES_MAX)
-        field_rules_report(r, "acme", "a certificate has at most %d hosts", ACME_NAMES_MAX);
+        field_rules_conflict(r, "acme", "a certificate has at most %d hosts", ACME_NAMES_MAX);
     for (size_t i = 0; i < d->patterns.n; i++) {
         const char *host = d->patterns.v[i];
         const bool is_wildcard = str_starts(str_of(host), STR("*."));
         if (!is_public_host(is_wildcard ? host + 2 : host)) {
-            field_rules_report(r, "acme",
-                               "ACME supports only public host names such as shop.example.com or "
-                               "*.example.com, not %s: set cert and key instead",
-                               host);
+            field_rules_conflict(r, "acme",
+                                 "ACME supports only public host names such as shop.example.com or "
+                                 "*.example.com, not %s: set cert and key instead",
+                                 host);
         } else if (is_wildcard && d->dns01.module[0] == '\0') {
             field_rules_report(r, "acme",
                                "the wildcard %s needs a DNS provider: set dns01, or cert and key "
@@ -259,12 +259,13 @@ static void check_listener_proxies(struct field_rules *r, const struct model_lis
 {
     const struct str header = str_of(l->client_ip_header);
     if (header.len > 0 && l->protocol == MODEL_LISTENER_TCP)
-        field_rules_report(r, "clientIpHeader", "has no effect with protocol tcp");
+        field_rules_conflict(r, "clientIpHeader", "has no effect with protocol tcp");
     else if (header.len > 0 && l->trusted_proxies.n == 0 && !trusted_proxies_is_no_header(header))
-        field_rules_report(r, "clientIpHeader", "has no effect without trustedProxies");
+        field_rules_conflict(r, "clientIpHeader", "has no effect without trustedProxies");
     if (l->trusted_proxies.n > 0 && l->proxy_protocol == MODEL_LISTENER_PROXY_OFF &&
         (l->protocol == MODEL_LISTENER_TCP || trusted_proxies_is_no_header(header)))
-        field_rules_report(r, "trustedProxies", "has no effect without a header or proxyProtocol");
+        field_rules_conflict(r, "trustedProxies",
+                             "has no effect without a header or proxyProtocol");
 }
 
 static void check_listener(struct field_rules *r, const struct model_listener *l)
@@ -276,20 +277,20 @@ static void check_listener(struct field_rules *r, const struct model_listener *l
         field_rules_report(r, "alpn", "needs protocol tls with tlsMode terminate");
     check_listener_proxies(r, l);
     if (l->cert[0] != '\0' && !model_listener_terminates(l))
-        field_rules_report(r, "cert", "%s", needs_tls);
+        field_rules_conflict(r, "cert", "%s", needs_tls);
     if (l->cert_from[0] != '\0' && !model_listener_terminates(l))
-        field_rules_report(r, "certFrom", "%s", needs_tls);
+        field_rules_conflict(r, "certFrom", "%s", needs_tls);
     if (l->cert_from[0] != '\0' && l->cert[0] != '\0')
-        field_rules_report(r, "certFrom", "cannot be combined with cert");
+        field_rules_conflict(r, "certFrom", "cannot be combined with cert");
     if (l->client_ca[0] != '\0' && !model_listener_terminates(l))
-        field_rules_report(r, "clientCa", "%s", needs_tls);
+        field_rules_conflict(r, "clientCa", "%s", needs_tls);
     if (l->client_ca[0] == '\0' && l->client_cert != MODEL_CLIENT_CERT_REQUIRED)
-        field_rules_report(r, "clientCert", "has no effect without clientCa");
+        field_rules_conflict(r, "clientCert", "has no effect without clientCa");
     if (l->any_sni && l->protocol != MODEL_LISTENER_HTTPS)
         field_rules_report(r, "anySni", "needs the protocol https");
     if (l->any_sni && l->client_ca[0] != '\0')
-        field_rules_report(r, "anySni",
-                           "cannot be combined with clientCa, which the handshake selects by SNI");
+        field_rules_conflict(
+            r, "anySni", "cannot be combined with clientCa, which the handshake selects by SNI");
     if (l->strict_methods && !model_listener_is_http(l))
         field_rules_report(r, "strictMethods", "needs protocol http or https");
     if (l->public_port != 0 && !model_listener_is_http(l))
@@ -316,9 +317,9 @@ bool relations_check(const struct model_resource *r, const char *base,
         check_http2(&rules, &r->service);
         rules.broken = !service_upstream_check(&r->service, base, problems) || rules.broken;
         if (r->service.tls_ca[0] != '\0' && r->service.tls_skip_verify)
-            field_rules_report(&rules, "tlsCa", "has no effect with tlsSkipVerify");
+            field_rules_conflict(&rules, "tlsCa", "has no effect with tlsSkipVerify");
         if (r->service.tls_subject_names.n > 0 && r->service.tls_skip_verify)
-            field_rules_report(&rules, "tlsSubjectNames", "has no effect with tlsSkipVerify");
+            field_rules_conflict(&rules, "tlsSubjectNames", "has no effect with tlsSkipVerify");
     } else if (r->kind == MODEL_ROUTE) {
         check_limits(&rules, &r->route);
         rules.broken = !rate_limits_check_route(r, base, problems) || rules.broken;
@@ -334,7 +335,7 @@ bool relations_check(const struct model_resource *r, const char *base,
     } else if (r->kind == MODEL_DOMAIN) {
         check_acme(&rules, &r->domain);
         if (r->domain.client_ca[0] == '\0' && r->domain.client_cert != MODEL_CLIENT_CERT_REQUIRED)
-            field_rules_report(&rules, "clientCert", "has no effect without clientCa");
+            field_rules_conflict(&rules, "clientCert", "has no effect without clientCa");
     }
     return !rules.broken;
 }

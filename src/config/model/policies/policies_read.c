@@ -91,6 +91,8 @@ static void report_unknown_name(struct reading *r, const struct section_input *i
         report(r, at, "unknown %s; %s: %s", is_top_level ? "section" : "field",
                is_top_level ? "valid sections" : "valid fields", names);
     model_problems_set_code(r->in->problems, MODEL_PROBLEM_UNKNOWN_FIELD);
+    if (n.best != NULL)
+        model_problems_set_cause(r->in->problems, MODEL_CAUSE_TYPO);
 }
 
 /* No older release has stored a backend, so check_new needs no exceptions there. */
@@ -106,9 +108,12 @@ static json_t *read_string(struct reading *r, const struct policies_field *f, co
 {
     struct err e = {0};
     const struct str text = json_text_str(value);
-    if (!json_is_string(value))
+    if (!json_is_string(value)) {
         report(r, at, "expected a string, got %s", scalar_type_name(value));
-    else if (text.len == 0)
+        model_problems_set_cause(r->in->problems, MODEL_CAUSE_NO_STRING);
+        return NULL;
+    }
+    if (text.len == 0)
         report(r, at, "must not be empty");
     else if (text.len > (size_t)f->max)
         report(r, at, "must have at most %lld bytes", (long long)f->max);

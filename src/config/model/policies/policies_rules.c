@@ -18,6 +18,12 @@ void policies_rules_require(struct policies_rules *r, const char *path, const ch
     model_problems_set_code(r->in->problems, MODEL_PROBLEM_REQUIRED);
 }
 
+void policies_rules_conflict(struct policies_rules *r, const char *path, const char *text)
+{
+    policies_rules_reject(r, path, text);
+    model_problems_set_cause(r->in->problems, MODEL_CAUSE_OTHER);
+}
+
 bool policies_rules_contains(const json_t *list, struct str text)
 {
     json_each (item, list) {

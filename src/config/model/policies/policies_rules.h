@@ -17,6 +17,9 @@ void policies_rules_reject(struct policies_rules *r, const char *path, const cha
 /* The same for a field that is missing. */
 void policies_rules_require(struct policies_rules *r, const char *path, const char *text);
 
+/* The same for a valid value that does not fit the other fields. */
+void policies_rules_conflict(struct policies_rules *r, const char *path, const char *text);
+
 /* Returns true if the array of strings contains text. list may be NULL. */
 bool policies_rules_contains(const json_t *list, struct str text);
 

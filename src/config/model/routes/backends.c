@@ -33,12 +33,14 @@ static const char *path_of(char out[POLICIES_PATH_SIZE], const char *base, struc
 static json_t *read_service(const struct reading *r, const json_t *value, const char *at)
 {
     struct err e = {0};
-    if (!json_is_string(value))
+    if (!json_is_string(value)) {
         model_problems_add(r->problems, at, "expected a string, got %s", scalar_type_name(value));
-    else if (service_sharing_check_reference(json_text_str(value), &e) != ERR_OK)
-        model_problems_add(r->problems, at, "%s", e.msg);
-    else
+        model_problems_set_cause(r->problems, MODEL_CAUSE_NO_STRING);
+        return NULL;
+    }
+    if (service_sharing_check_reference(json_text_str(value), &e) == ERR_OK)
         return json_text_string(json_text_str(value));
+    model_problems_add(r->problems, at, "%s", e.msg);
     return NULL;
 }
 

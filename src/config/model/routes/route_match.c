@@ -124,8 +124,10 @@ static void check_value(struct reader *d, const char *member, const json_t *valu
 {
     const struct str text = json_text_str(value);
     if (!json_is_string(value)) {
+        const bool quote = json_is_number(value) || json_is_boolean(value);
         report(d, member, "expected a string, got %s%s", scalar_type_name(value),
-               json_is_number(value) || json_is_boolean(value) ? "; put it in quotes" : "");
+               quote ? "; put it in quotes" : "");
+        model_problems_set_cause(d->problems, quote ? MODEL_CAUSE_VALUE : MODEL_CAUSE_NO_STRING);
     } else if (text.len > ROUTE_MATCH_VALUE_MAX) {
         report(d, member, "must have at most %d bytes", ROUTE_MATCH_VALUE_MAX);
     } else if (str_index(text, '\0', 0) < text.len) {

@@ -90,13 +90,13 @@ void health_request_check(struct field_rules *r, const struct model_service *s)
     const struct model_upstream *u = &s->upstream;
     const bool sends_request = s->health_path[0] != '\0' || u->health_grpc;
     if (u->health_host[0] != '\0' && !sends_request)
-        field_rules_report(r, "healthHost", no_request);
+        field_rules_conflict(r, "healthHost", no_request);
     if (u->health_headers != NULL && !sends_request)
-        field_rules_report(r, "healthHeaders", no_request);
+        field_rules_conflict(r, "healthHeaders", no_request);
     if (u->health_port != 0 && !sends_request && !s->health_connect) {
-        field_rules_report(r, "healthPort",
-                           "has no effect without healthPath, healthGrpc or healthConnect");
+        field_rules_conflict(r, "healthPort",
+                             "has no effect without healthPath, healthGrpc or healthConnect");
     } else if (u->health_port != 0 && (has_socket(&s->urls) || has_socket(&u->backup_urls))) {
-        field_rules_report(r, "healthPort", "cannot be combined with a Unix socket");
+        field_rules_conflict(r, "healthPort", "cannot be combined with a Unix socket");
     }
 }

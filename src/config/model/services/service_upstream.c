@@ -136,8 +136,8 @@ static void check_discovery(struct field_rules *r, const struct model_service *s
     else if (sources > 1)
         field_rules_report(r, "discover", "must name only one source");
     else if (sources == 1 && s->urls.n > 0)
-        field_rules_report(r, "discover",
-                           "cannot be combined with urls; use backupUrls for a fallback");
+        field_rules_conflict(r, "discover",
+                             "cannot be combined with urls; use backupUrls for a fallback");
 }
 
 static void check_backups(struct field_rules *r, const struct model_service *s)
@@ -154,7 +154,7 @@ static void check_backups(struct field_rules *r, const struct model_service *s)
         char field[TEXT_SIZE];
         (void)snprintf(field, sizeof(field), "backupUrls[%zu]", i);
         if (model_strings_has(&s->urls, backups->v[i]))
-            field_rules_report(r, field, "is also in urls");
+            field_rules_conflict(r, field, "is also in urls");
     }
 }
 
@@ -209,8 +209,8 @@ static void check_sticky(struct field_rules *r, const struct model_service *s)
         return;
     }
     if (is_tcp_only(s))
-        field_rules_report(r, "sticky.cookie",
-                           "has no effect on TCP connections: use the hash balancer");
+        field_rules_conflict(r, "sticky.cookie",
+                             "has no effect on TCP connections: use the hash balancer");
     /* Browsers discard such a cookie otherwise (RFC 6265bis section 4.1.3.2). */
     if (!str_starts_nocase(str_of(c->cookie), STR("__Host-")))
         return;
@@ -224,21 +224,22 @@ static void check_grpc_health(struct field_rules *r, const struct model_service 
 {
     if (!s->upstream.health_grpc) {
         if (s->upstream.health_grpc_service[0] != '\0')
-            field_rules_report(r, "healthGrpcService", "has no effect without healthGrpc");
+            field_rules_conflict(r, "healthGrpcService", "has no effect without healthGrpc");
         return;
     }
     if (s->health_path[0] != '\0')
-        field_rules_report(r, "healthGrpc", "cannot be combined with healthPath");
+        field_rules_conflict(r, "healthGrpc", "cannot be combined with healthPath");
     else if (s->health_statuses.n > 0)
-        field_rules_report(r, "healthStatuses", "has no effect with healthGrpc");
+        field_rules_conflict(r, "healthStatuses", "has no effect with healthGrpc");
 }
 
 static void check_connect_health(struct field_rules *r, const struct model_service *s)
 {
     if (s->health_connect && (s->health_path[0] != '\0' || s->upstream.health_grpc))
-        field_rules_report(r, "healthConnect", "cannot be combined with healthPath or healthGrpc");
+        field_rules_conflict(r, "healthConnect",
+                             "cannot be combined with healthPath or healthGrpc");
     else if (s->health_connect && s->health_statuses.n > 0)
-        field_rules_report(r, "healthStatuses", "has no effect with healthConnect");
+        field_rules_conflict(r, "healthStatuses", "has no effect with healthConnect");
 }
 
 bool service_upstream_check(const struct model_service *s, const char *base,

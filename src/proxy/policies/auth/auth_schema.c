@@ -501,7 +501,7 @@ static void check_pairs(struct policies_rules *r)
     };
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         if (is_set(r, rows[i].path) && is_set(r, rows[i].other) != rows[i].needs_other)
-            policies_rules_reject(r, rows[i].path, rows[i].text);
+            policies_rules_conflict(r, rows[i].path, rows[i].text);
     }
 }
 
@@ -520,13 +520,13 @@ static void check_key_source(struct policies_rules *r, const json_t *jwt)
     if (is_set(r, "auth.jwt.secret") || is_set(r, "auth.jwt.keyClaim")) {
         for (size_t i = 0; i < ARRAY_LEN(of_jwks); i++) {
             if (is_set(r, of_jwks[i]))
-                policies_rules_reject(r, of_jwks[i], "has no effect with secret or keyClaim");
+                policies_rules_conflict(r, of_jwks[i], "has no effect with secret or keyClaim");
         }
         return;
     }
     if (is_set(r, "auth.jwt.secretIsBase64"))
-        policies_rules_reject(r, "auth.jwt.secretIsBase64",
-                              "has no effect without secret or keyClaim");
+        policies_rules_conflict(r, "auth.jwt.secretIsBase64",
+                                "has no effect without secret or keyClaim");
     if (is_set(r, "auth.jwt.jwks"))
         return;
     check_discovery(r, "auth.jwt.issuer", json_object_get(jwt, "issuer"));
@@ -586,8 +586,8 @@ static void check_forward(struct policies_rules *r, const json_t *auth)
     const json_t *forward = json_object_get(auth, "forward");
     const json_t *groups = json_object_get(forward, "groups");
     if (forward != NULL && json_get_bool(auth, "optional"))
-        policies_rules_reject(r, "auth.optional",
-                              "cannot be combined with forward: the auth service decides");
+        policies_rules_conflict(r, "auth.optional",
+                                "cannot be combined with forward: the auth service decides");
     if (groups != NULL &&
         !policies_rules_contains(json_object_get(forward, "take"), json_text_str(groups)))
         policies_rules_reject(r, "auth.forward.groups", "must be listed in responseHeaders");
@@ -618,11 +618,12 @@ static void check_auth(struct policies_rules *r, const json_t *auth)
                               "is required with key or basic: name the collection of credentials");
     }
     if ((basic != NULL || jwt != NULL) && reads_authorization)
-        policies_rules_reject(r, "auth.key.header",
-                              "cannot be Authorization when basic or jwt is set");
+        policies_rules_conflict(r, "auth.key.header",
+                                "cannot be Authorization when basic or jwt is set");
     if (json_get_bool(auth, "allowUnverifiedEmail") && jwt == NULL &&
         json_object_get(auth, "login") == NULL)
-        policies_rules_reject(r, "auth.allowUnverifiedEmail", "has no effect without jwt or oidc");
+        policies_rules_conflict(r, "auth.allowUnverifiedEmail",
+                                "has no effect without jwt or oidc");
     check_pairs(r);
     check_jwt(r, jwt);
     check_forward(r, auth);

@@ -58,8 +58,8 @@ static void check_cache(struct policies_rules *r, const json_t *cache)
 {
     if (json_object_get(cache, "credentialHeaders") != NULL &&
         json_is_false(json_object_get(cache, "perCaller")))
-        policies_rules_reject(r, "cache.credentialHeaders",
-                              "has no effect with perCaller: false; use vary");
+        policies_rules_conflict(r, "cache.credentialHeaders",
+                                "has no effect with perCaller: false; use vary");
 }
 
 const struct policy_schema cache_schema = {

@@ -117,17 +117,17 @@ static void check_cors(struct policies_rules *r, const json_t *cors)
     const bool has_credentials = json_get_bool(cors, "credentials");
     const bool is_permitted = json_get_bool(cors, "anyOriginWithCredentials");
     if (is_permitted && (!is_any || !has_credentials)) {
-        policies_rules_reject(r, "cors.anyOriginWithCredentials",
-                              "has no effect without credentials and origin \"*\"");
+        policies_rules_conflict(r, "cors.anyOriginWithCredentials",
+                                "has no effect without credentials and origin \"*\"");
     }
     if (!is_any)
         return;
     if (json_array_size(origins) > 1)
         policies_rules_reject(r, "cors.origins", "\"*\" must be the only origin");
     if (has_credentials && !is_permitted) {
-        policies_rules_reject(r, "cors.credentials",
-                              "cannot be combined with origin \"*\": any site could act as the "
-                              "user; list the origins");
+        policies_rules_conflict(r, "cors.credentials",
+                                "cannot be combined with origin \"*\": any site could act as the "
+                                "user; list the origins");
     }
 }
 

@@ -188,7 +188,7 @@ static void check_pair(struct policies_rules *r, const json_t *section, const ch
     if (has_pages)
         policies_rules_require(r, path, text);
     else
-        policies_rules_reject(r, path, text);
+        policies_rules_conflict(r, path, text);
 }
 
 static void check_overlap(struct policies_rules *r, const json_t *section, const char *first,
@@ -202,7 +202,7 @@ static void check_overlap(struct policies_rules *r, const json_t *section, const
         (void)snprintf(text, sizeof(text), "has a page for %s, as %s does: keep one", status,
                        first);
         if (json_object_get(json_object_get(section, first), status) != NULL)
-            policies_rules_reject(r, path, text);
+            policies_rules_conflict(r, path, text);
     }
 }
 
@@ -231,13 +231,13 @@ static void check_error_pages(struct policies_rules *r, const json_t *section)
         check_json(r, json);
     if (json_object_get(section, "serviceHeaders") != NULL &&
         json_object_get(section, "service") == NULL)
-        policies_rules_reject(r, "errorPages.serviceHeaders", "has no effect without service");
+        policies_rules_conflict(r, "errorPages.serviceHeaders", "has no effect without service");
     if (json_object_size(section) ==
         (size_t)has_timeout + (json_object_get(section, "allClients") != NULL))
         policies_rules_require(r, "errorPages", "needs html, files, paths, json or upstream");
     else if (has_timeout && json_object_get(section, "files") == NULL &&
              json_object_get(section, "paths") == NULL)
-        policies_rules_reject(r, "errorPages.timeout", "has no effect without files or paths");
+        policies_rules_conflict(r, "errorPages.timeout", "has no effect without files or paths");
 }
 
 /* Before format 14, pages had four request variables. */

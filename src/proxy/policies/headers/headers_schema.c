@@ -242,7 +242,7 @@ static void check_headers(struct policies_rules *r, const json_t *headers)
         if (json_text_has_name(seen, name) ||
             json_text_has_name(json_object_get(request, "set"), name) ||
             json_text_has_name(json_object_get(request, "add"), name))
-            policies_rules_reject(r, path, "is given twice in set, add and secrets");
+            policies_rules_conflict(r, path, "is given twice in set, add and secrets");
         (void)json_object_setn_new(seen, name.p, name.len, json_true());
     }
     json_decref(seen);

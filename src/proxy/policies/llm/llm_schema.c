@@ -276,10 +276,12 @@ static void check_string(struct policies_rules *r, struct path at, const json_t 
     struct err e = {0};
     if (value == NULL)
         return;
-    if (!is_name(json_text_str(value)))
+    if (!is_name(json_text_str(value))) {
         policies_rules_reject(r, at.text, "expected a string of 1 to 200 bytes");
-    else if (check != NULL && check(json_text_str(value), &e) != ERR_OK)
+        model_problems_set_cause(r->in->problems, MODEL_CAUSE_NO_STRING);
+    } else if (check != NULL && check(json_text_str(value), &e) != ERR_OK) {
         policies_rules_reject(r, at.text, e.msg);
+    }
 }
 
 /* A string is accepted too, because environment variables in configuration files produce one. */
@@ -357,7 +359,7 @@ static void check_sigv4(struct policies_rules *r, struct path at, json_t *sigv4)
     check_required(r, &at, sigv4, "region", policies_checks_parameter);
     check_required(r, &at, sigv4, "secret", NULL);
     if (json_is_object(json_object_get(r->policies, "rewrite")))
-        policies_rules_reject(r, at.text, "rewrite would break the signature; use basePath");
+        policies_rules_conflict(r, at.text, "rewrite would break the signature; use basePath");
 }
 
 static bool is_header_prefix(const json_t *value)
@@ -379,8 +381,8 @@ static void check_authentication(struct policies_rules *r, struct path at, json_
     if (in_header + (sigv4 != NULL) > 1)
         policies_rules_reject(r, at.text, "must have at most one of secret, oauth and sigv4");
     if (in_header == 0 && (header != NULL || prefix != NULL)) {
-        policies_rules_reject(r, child(&at, header != NULL ? "header" : "prefix").text,
-                              "has no effect without secret or oauth");
+        policies_rules_conflict(r, child(&at, header != NULL ? "header" : "prefix").text,
+                                "has no effect without secret or oauth");
     }
     check_string(r, child(&at, "header"), header, policies_checks_settable_header);
     if (prefix != NULL && !is_header_prefix(prefix)) {

@@ -95,7 +95,7 @@ static void check_groups(struct policies_rules *r, json_t *groups)
 static void check_mcp(struct policies_rules *r, const json_t *mcp)
 {
     if (!r->in->of_route)
-        policies_rules_reject(r, "mcp", "belongs on one route, not on a namespace");
+        policies_rules_conflict(r, "mcp", "belongs on one route, not on a namespace");
     if (json_object_get(mcp, "tools") == NULL && json_object_get(mcp, "groups") == NULL)
         policies_rules_require(r, "mcp.tools", "is required unless groups is set");
     check_groups(r, json_object_get(mcp, "groups"));

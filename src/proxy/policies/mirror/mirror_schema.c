@@ -49,7 +49,7 @@ static void check_mirror(struct policies_rules *r, const json_t *mirror)
     if (json_object_get(mirror, "targets") == NULL)
         policies_rules_require(r, "mirror.service", "is required without targets");
     else if (json_object_get(mirror, "share") != NULL)
-        policies_rules_reject(r, "mirror.share", "has no effect without service");
+        policies_rules_conflict(r, "mirror.share", "has no effect without service");
 }
 
 const struct policy_schema mirror_schema = {

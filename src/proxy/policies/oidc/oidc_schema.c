@@ -183,7 +183,7 @@ static void check_token_header(struct policies_rules *r, struct str header)
     json_t *headers = policies_value_at(r->policies, "auth.headers");
     json_each_member (name, claim, headers) {
         if (str_eq_nocase(str_of(name), header))
-            policies_rules_reject(r, "auth.login.accessTokenHeader", "is also in auth.headers");
+            policies_rules_conflict(r, "auth.login.accessTokenHeader", "is also in auth.headers");
     }
 }
 
@@ -193,12 +193,12 @@ static void check_oidc(struct policies_rules *r, const json_t *login)
     check_token_header(r, json_text_member(login, "accessTokenHeader"));
     if (json_object_get(login, "providerLogoutUrl") != NULL &&
         json_object_get(login, "postLogoutRedirect") != NULL) {
-        policies_rules_reject(r, "auth.login.postLogoutRedirect",
-                              "has no effect with providerLogoutUrl: put the page into that URL");
+        policies_rules_conflict(r, "auth.login.postLogoutRedirect",
+                                "has no effect with providerLogoutUrl: put the page into that URL");
     }
     if (policies_value_at(r->policies, "auth.forward") != NULL)
-        policies_rules_reject(r, "auth.login",
-                              "cannot be combined with forward: the auth service decides");
+        policies_rules_conflict(r, "auth.login",
+                                "cannot be combined with forward: the auth service decides");
     if (str_eq(policies_fields_string(login, "auth.login.callback"),
                policies_fields_string(login, "auth.login.logout")))
         policies_rules_reject(r, "auth.login.logout", "must differ from the callback path");

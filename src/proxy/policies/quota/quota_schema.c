@@ -140,7 +140,7 @@ static void check_quota(struct policies_rules *r, const json_t *section)
         for (size_t k = 0; k < i; k++) {
             if (json_equal(json_object_get(json_array_get(section, k), "name"),
                            json_object_get(quota, "name")))
-                policies_rules_reject(r, at, "is the name of an earlier quota in this list");
+                policies_rules_conflict(r, at, "is the name of an earlier quota in this list");
         }
     }
 }

@@ -138,14 +138,14 @@ static void check_target(struct policies_rules *r, const json_t *redirect)
             continue;
         has_part = true;
         if (has_to)
-            policies_rules_reject(r, parts[i], "cannot be combined with to");
+            policies_rules_conflict(r, parts[i], "cannot be combined with to");
     }
     if (!has_to && !has_part) {
         policies_rules_require(r, "redirect.to",
                                "is required without scheme, host, port, path or prefix");
     }
     if (json_object_get(redirect, "path") != NULL && json_object_get(redirect, "prefix") != NULL)
-        policies_rules_reject(r, "redirect.prefix", "cannot be combined with path");
+        policies_rules_conflict(r, "redirect.prefix", "cannot be combined with path");
 }
 
 static void check_redirect(struct policies_rules *r, const json_t *redirect)

@@ -57,9 +57,9 @@ static void check_respond(struct policies_rules *r, const json_t *respond)
     const bool has_json = json_object_get(respond, "json") != NULL;
     const bool has_text = json_object_get(respond, "text") != NULL;
     if (has_json && has_text)
-        policies_rules_reject(r, "respond.text", "cannot be combined with json");
+        policies_rules_conflict(r, "respond.text", "cannot be combined with json");
     if (!has_json && !has_text && json_object_get(respond, "contentType") != NULL)
-        policies_rules_reject(r, "respond.contentType", "has no effect without json or text");
+        policies_rules_conflict(r, "respond.contentType", "has no effect without json or text");
 }
 
 static enum policies_response response_of(const json_t *section)

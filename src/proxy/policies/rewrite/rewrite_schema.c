@@ -82,7 +82,7 @@ static const struct policies_field fields[] = {
 static void check_rewrite(struct policies_rules *r, const json_t *rewrite)
 {
     if (json_object_get(rewrite, "path") != NULL && json_object_get(rewrite, "prefix") != NULL)
-        policies_rules_reject(r, "rewrite.prefix", "cannot be combined with path");
+        policies_rules_conflict(r, "rewrite.prefix", "cannot be combined with path");
 }
 
 const struct policy_schema rewrite_schema = {

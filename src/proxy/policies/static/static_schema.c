@@ -170,7 +170,7 @@ static void check_rootless(struct policies_rules *r, const json_t *section)
         const struct str name = str_of(policies_name_in("static", &fields[i]));
         if (!str_eq(name, STR("accelRedirect")) && !str_eq(name, STR("types")) &&
             !str_eq(name, STR("sendfile")) && json_object_get(section, name.p) != NULL)
-            policies_rules_reject(r, fields[i].path, "has no effect without root");
+            policies_rules_conflict(r, fields[i].path, "has no effect without root");
     }
 }
 
@@ -185,7 +185,7 @@ static void check_static(struct policies_rules *r, const json_t *section)
     if (json_array_size(json_object_get(section, "extensions")) > EXTENSIONS_MAX)
         policies_rules_reject(r, "static.extensions", "must have at most 4 extensions");
     if (status != NULL && json_object_get(section, "fallback") == NULL)
-        policies_rules_reject(r, "static.fallbackStatus", "has no effect without fallback");
+        policies_rules_conflict(r, "static.fallbackStatus", "has no effect without fallback");
     else if (status != NULL && json_integer_value(status) != 200 &&
              json_integer_value(status) != 404)
         policies_rules_reject(r, "static.fallbackStatus", "must be 200 or 404");
@@ -195,7 +195,7 @@ static void check_static(struct policies_rules *r, const json_t *section)
                             (size_t)policies_rules_contains(encodings, STR("zstd")) +
                             (size_t)policies_rules_contains(encodings, STR("gzip"));
     if (distinct < json_array_size(encodings))
-        policies_rules_reject(r, "static.precompressed", "lists an encoding twice");
+        policies_rules_conflict(r, "static.precompressed", "lists an encoding twice");
 }
 
 static enum policies_response response_of(const json_t *section)

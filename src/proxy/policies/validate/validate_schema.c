@@ -114,9 +114,9 @@ static void check_validate(struct policies_rules *r, const json_t *validate)
     if (json_object_get(validate, "body") != NULL)
         return;
     if (json_object_get(validate, "bodyOptional") != NULL)
-        policies_rules_reject(r, "validate.bodyOptional", "has no effect without body");
+        policies_rules_conflict(r, "validate.bodyOptional", "has no effect without body");
     if (json_object_get(validate, "otherTypes") != NULL)
-        policies_rules_reject(r, "validate.otherTypes", "has no effect without body");
+        policies_rules_conflict(r, "validate.otherTypes", "has no effect without body");
 }
 
 const struct policy_schema validate_schema = {
