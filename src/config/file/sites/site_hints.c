@@ -1,7 +1,6 @@
 /* The expansion, the resources' decoders and the server's keys all report problems. Only the first
- * knows about sites, so hints are added afterwards: a problem's location leads to the setting in the
- * file, and the keys in that setting select an example. The problem's code and cause decide whether it
- * gets one. */
+ * knows about sites, so hints are added afterwards. A problem's cause decides whether it gets an
+ * example. Its location leads to the setting in the file, whose keys select the example. */
 #include "config/file/sites/site_hints.h"
 
 #include <stdarg.h>

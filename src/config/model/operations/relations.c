@@ -128,7 +128,7 @@ static void check_canary(struct field_rules *r, const struct model_module *m)
 static void check_schedules(struct field_rules *r, const struct model_module *m)
 {
     if (m->schedules.n > SCHEDULES_MAX)
-        field_rules_conflict(r, "schedules", "has more than %d expressions", SCHEDULES_MAX);
+        field_rules_report(r, "schedules", "has more than %d expressions", SCHEDULES_MAX);
     if (m->schedules.n > 0 && m->version_of[0] != '\0')
         field_rules_conflict(r, "schedules",
                              "cannot be set on a canary: scheduled runs use the stable module");

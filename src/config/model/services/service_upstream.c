@@ -235,11 +235,12 @@ static void check_grpc_health(struct field_rules *r, const struct model_service 
 
 static void check_connect_health(struct field_rules *r, const struct model_service *s)
 {
-    if (s->health_connect && (s->health_path[0] != '\0' || s->upstream.health_grpc))
+    if (s->health_connect && (s->health_path[0] != '\0' || s->upstream.health_grpc)) {
         field_rules_conflict(r, "healthConnect",
                              "cannot be combined with healthPath or healthGrpc");
-    else if (s->health_connect && s->health_statuses.n > 0)
+    } else if (s->health_connect && s->health_statuses.n > 0) {
         field_rules_conflict(r, "healthStatuses", "has no effect with healthConnect");
+    }
 }
 
 bool service_upstream_check(const struct model_service *s, const char *base,
