@@ -55,8 +55,9 @@ export class Checkout {
     readonly commit: string = git('rev-parse', 'HEAD');
     readonly #files: string[][] = gitPaths('ls-tree', '-r', this.commit).map((line) => line.split('\t'));
 
-    inputsOf({ ignores }: Stage): string {
-        return hashOf(this.#files.filter(([, path]) => path !== RECORD && !ignores?.test(path)));
+    inputsOf({ ignores, tests }: Stage): string {
+        const isOthersTest = (path: string): boolean => path.endsWith('.test.mjs') && tests?.every((folder) => !path.startsWith(`tests/${folder}/`)) === true;
+        return hashOf(this.#files.filter(([, path]) => path !== RECORD && !ignores?.test(path) && !isOthersTest(path)));
     }
 
     /** A result belongs to a commit, so the work tree must equal it. */

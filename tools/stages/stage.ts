@@ -26,6 +26,8 @@ export interface Stage extends Step {
     needs?: string[];
     /** Tracked files that cannot change its result. */
     ignores?: RegExp;
+    /** It runs only the *.test.mjs files of these folders in tests/, so it ignores the others. Default: all. */
+    tests?: string[];
     /** Marks a random search, which gets this as $SEED. Its pass counts from any commit since the release candidate. */
     seed?: number;
     /** It may skip end-to-end tests, if that stage has run them all. */

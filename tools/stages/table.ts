@@ -39,46 +39,46 @@ const CI: Row[] = [
     { name: 'lint', run: `${IDLE} ${MAKE} lint PRESET=release`, minutes: 4, compiles: true, lane: 'idle' },
 
     // These mostly wait, so the compilers run beside them.
-    target('test-cluster', 4, { compiles: true, needs: [...ROOT, 'Go'] }),
-    target('test-import', 1, { needs: [...ROOT, 'micromamba', 'IPv6'], ignores: MANUAL }),
-    target('test-mixed', 1, { builds: ['release', 'released'], needs: [HISTORY] }),
-    target('test-http3', 2, { builds: ['debian-13'], needs: [...ROOT, 'Go'] }),
+    target('test-cluster', 4, { compiles: true, needs: [...ROOT, 'Go'], tests: ['cluster'] }),
+    target('test-import', 1, { needs: [...ROOT, 'micromamba', 'IPv6'], ignores: MANUAL, tests: [] }),
+    target('test-mixed', 1, { builds: ['release', 'released'], needs: [HISTORY], tests: ['mixed'] }),
+    target('test-http3', 2, { builds: ['debian-13'], needs: [...ROOT, 'Go'], tests: ['http3', 'e2e'] }),
 
     // These fill the cores. "test" makes the sanitized build beside its end-to-end tests.
-    target('test-shipped-engine', 2, { builds: ['debian-13'], needs: [...ROOT, 'Go'], isTimed: true, ignores: MANUAL }),
+    target('test-shipped-engine', 2, { builds: ['debian-13'], needs: [...ROOT, 'Go'], isTimed: true, ignores: MANUAL, tests: ['e2e'] }),
     { name: 'test', run: `${MAKE} test PRESET=release SLOW=1`, minutes: 40, isTimed: true },
     // The counts of JavaScript rise a little under load.
-    target('test-instructions', 2, { isTimed: true, ignores: MANUAL }),
+    target('test-instructions', 2, { isTimed: true, ignores: MANUAL, tests: [] }),
 ];
 
 const PACKAGING: Row[] = [
-    target('test-dist', 10, { builds: ['dist', 'released'], needs: [...ROOT, 'user namespaces', HISTORY] }),
-    { name: 'test-packages', run: `${MAKE} test-packages`, minutes: 15, needs: ROOT },
-    { name: 'reproducible', run: `${MAKE} deb; tests/packages/equal`, minutes: 9, ignores: MANUAL },
-    { name: 'test-http3-dist', run: `${MAKE} test-http3 FROM_DIST=1`, minutes: 4, builds: ['dist'], needs: [...ROOT, 'Go'] },
-    target('test-http3-slow', 15, { builds: ['dist'], needs: [...ROOT, 'Go', HISTORY] }),
-    { name: 'test-arm64', run: 'make test-arm64', minutes: 30, builds: [], needs: ROOT, ignores: MANUAL },
+    target('test-dist', 10, { builds: ['dist', 'released'], needs: [...ROOT, 'user namespaces', HISTORY], tests: ['mixed'] }),
+    { name: 'test-packages', run: `${MAKE} test-packages`, minutes: 15, needs: ROOT, tests: [] },
+    { name: 'reproducible', run: `${MAKE} deb; tests/packages/equal`, minutes: 9, ignores: MANUAL, tests: [] },
+    { name: 'test-http3-dist', run: `${MAKE} test-http3 FROM_DIST=1`, minutes: 4, builds: ['dist'], needs: [...ROOT, 'Go'], tests: ['http3', 'e2e'] },
+    target('test-http3-slow', 15, { builds: ['dist'], needs: [...ROOT, 'Go', HISTORY], tests: ['http3'] }),
+    { name: 'test-arm64', run: 'make test-arm64', minutes: 30, builds: [], needs: ROOT, ignores: MANUAL, tests: [] },
 ];
 
 const SLOW: Row[] = [
-    ...inParts(2, target('test-released', 36, { needs: ['root', HISTORY] })),
+    ...inParts(2, target('test-released', 36, { needs: ['root', HISTORY], tests: [] })),
     ...['8b481b6', 'c44c59c', 'f6f50a2'].map((commit) =>
-        ({ name: `test-mixed-older:${commit}`, run: `${MAKE} test-mixed-older RELEASE=${commit}`, minutes: 6, needs: [HISTORY] })),
-    target('test-engine-unstable', 3, { needs: ROOT, ignores: MANUAL }),
-    target('test-outages', 10, { ignores: MANUAL }),
-    target('test-databases', 5),
-    target('test-docker', 15, { needs: [...ROOT, 'micromamba'] }),
-    target('test-kubernetes', 20, { needs: [...ROOT, 'Go', 'micromamba'] }),
-    target('test-kubernetes-slow', 20, { builds: ['release', 'released'], needs: [...ROOT, 'Go', 'micromamba', HISTORY] }),
-    target('interop', 15, { needs: ['Go'] }),
-    target('interop-packages', 8),
-    target('interop-collector', 6, { needs: ['Go'] }),
-    target('interop-llama', 5, { needs: ['micromamba'] }),
-    { name: 'lint-all', run: 'make deps-lint; tools/check-tidy --all', minutes: 12, builds: [], ignores: MANUAL },
-    ...inParts(2, { name: 'test-fast', run: 'make e2e PRESET=fast', minutes: 36, builds: ['fast'] }),
-    target('test-sanitized-short', 5, { builds: ['sanitized'], ignores: MANUAL }),
-    ...inParts(4, target('test-sanitized', 64, { builds: ['sanitized'], skipsCoveredBy: 'test' })),
-    target('test-http3-sanitized', 20, { builds: [], needs: [...ROOT, 'Go'] }),
+        ({ name: `test-mixed-older:${commit}`, run: `${MAKE} test-mixed-older RELEASE=${commit}`, minutes: 6, needs: [HISTORY], tests: ['mixed'] })),
+    target('test-engine-unstable', 3, { needs: ROOT, ignores: MANUAL, tests: [] }),
+    target('test-outages', 10, { ignores: MANUAL, tests: ['e2e'] }),
+    target('test-databases', 5, { tests: ['databases'] }),
+    target('test-docker', 15, { needs: [...ROOT, 'micromamba'], tests: ['docker'] }),
+    target('test-kubernetes', 20, { needs: [...ROOT, 'Go', 'micromamba'], tests: ['kubernetes'] }),
+    target('test-kubernetes-slow', 20, { builds: ['release', 'released'], needs: [...ROOT, 'Go', 'micromamba', HISTORY], tests: ['kubernetes'] }),
+    target('interop', 15, { needs: ['Go'], tests: [] }),
+    target('interop-packages', 8, { tests: [] }),
+    target('interop-collector', 6, { needs: ['Go'], tests: [] }),
+    target('interop-llama', 5, { needs: ['micromamba'], tests: [] }),
+    { name: 'lint-all', run: 'make deps-lint; tools/check-tidy --all', minutes: 12, builds: [], ignores: MANUAL, tests: [] },
+    ...inParts(2, { name: 'test-fast', run: 'make e2e PRESET=fast', minutes: 36, builds: ['fast'], tests: ['e2e'] }),
+    target('test-sanitized-short', 5, { builds: ['sanitized'], ignores: MANUAL, tests: ['e2e'] }),
+    ...inParts(4, target('test-sanitized', 64, { builds: ['sanitized'], skipsCoveredBy: 'test', tests: ['e2e'] })),
+    target('test-http3-sanitized', 20, { builds: [], needs: [...ROOT, 'Go'], tests: ['http3'] }),
 ];
 
 const SEARCHES: Row[] = [

@@ -119,6 +119,16 @@ test('a pass counts for its inputs, and that of a random search since the candid
     assert.equal(record().stages.fuzz.seed, 15);
 });
 
+test('an edited test file outdates only the stages that may run it', () => {
+    const { cwd, run, commit } = repository({ stages: [step('any'), step('none', 'true', { tests: [] }), step('http', 'true', { tests: ['http'] }), step('http3', 'true', { tests: ['http3'] })] });
+    mkdirSync(join(cwd, 'tests/http3'));
+    run();
+    commit({ 'tests/http3/a.test.mjs': 'x' });
+    assert.equal(run().outcome, 'any http3 => passed');
+    commit({ 'tests/http3/helper.mjs': 'x' });
+    assert.equal(run().outcome, 'any none http http3 => passed');
+});
+
 test('bad input, an edited record and an uncommitted change record nothing', () => {
     const { cwd, run, record } = repository({ stages: [step('a', 'test -z "${FILE:-}${FUZZ_SECONDS:-}"'), step('edits', 'touch stray')] });
     assert.match(run({ MINUTES: '1h' }).stderr, /Error: MINUTES is "1h"/);
