@@ -60,6 +60,8 @@ check_system() {
 }
 
 check_prefix() {
+    [ "$prefix" != "${HOME:-}/.local" ] || [ "$(id -u)" != 0 ] || [ -z "$(find -H "${HOME:-}" -prune ! -user 0 2>/dev/null)" ] ||
+        fail "$HOME belongs to another user: run this without sudo, or choose another --prefix"
     mkdir -p "$prefix" || fail "cannot write to $prefix: choose another --prefix"
     prefix=$(cd "$prefix" && pwd)
     bin=${prefix%/}/bin
@@ -80,11 +82,11 @@ make_folder() {
 }
 
 fetch() { # FILE
-    # The curl of Snap cannot write to hidden folders, so cat writes the file.
+    # The curl of Snap cannot write to hidden folders, so cat writes the file. ~/.curlrc could add text to it.
     if [ -z "$protocols" ]; then
         cat "$from/$1" || : >"$folder/failed"
     else
-        curl --fail --silent --show-error --location --globoff --proto "=$protocols" --connect-timeout 30 --speed-time 60 \
+        curl --disable --fail --silent --show-error --location --globoff --proto "=$protocols" --connect-timeout 30 --speed-time 60 \
             "${from%/}/$1" || : >"$folder/failed"
     fi | cat >"$folder/$1" || fail "cannot write to $releases"
     [ ! -e "$folder/failed" ] || fail "cannot get $1; nothing was installed"
@@ -119,7 +121,7 @@ activate() {
     mv -f "$folder/current" "$releases/" # one rename switches all programs
     say "Installed DGate $version in $bin."
     [ -n "$previous" ] || return 0
-    say "To upgrade a running server, send it SIGUSR2. After it logs \"upgraded from\", you can delete $releases/${previous%/*}."
+    say "To upgrade a running server, send it SIGUSR2. Once \"dgate version\" shows the new server, you can delete $releases/${previous%/*}."
 }
 
 parse_arguments "$@"

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import https from 'node:https';
 import { basename, join } from 'node:path';
 import test, { after } from 'node:test';
@@ -108,6 +108,21 @@ test('after a bad download, the old installation stays', async () => {
         [/the new dgate does not run/, release('1.1.0', 'exit 127')],
     ]) await home.rejects(pattern, { ...NEW, ...fault });
     assert.deepEqual(home.versions(), ['1.0.0']);
+});
+
+test("the user's curl settings do not change a download", async () => {
+    const home = new Home();
+    writeFileSync(join(home.path, '.curlrc'), 'include\nwrite-out = "\\n"\n');
+    await home.installs(NEW);
+});
+
+test("root does not install into another user's home", async () => {
+    const home = new Home();
+    if (USER.uid) chownSync(home.path, USER.uid, USER.gid);
+    writeFileSync(join(home.path, 'id'), '#!/bin/sh\necho 0\n', { mode: 0o755 });
+    const env = { PATH: `${home.path}:${process.env.PATH}` };
+    await home.rejects(/belongs to another user: run this without sudo/, NEW, [SOURCE], env);
+    assert.equal((await home.install(NEW, [SOURCE, '--prefix', 'opt'], env)).status, 0);
 });
 
 test('Ctrl-C during a download leaves nothing behind', async () => {
