@@ -182,8 +182,10 @@ static enum err_code fail(const struct listener_address *a, int error, struct er
         return err_set(e, code, "%.*s: %s", STR_ARG(a->path), reason(error));
     const struct str host = a->host.len > 0 ? a->host : STR("*");
     const bool v6 = str_contains(host, STR(":"));
-    return err_set(e, code, "%s%.*s%s:%u: %s", v6 ? "[" : "", STR_ARG(host), v6 ? "]" : "", a->port,
-                   reason(error));
+    const bool needs_root = error == EACCES && a->port < IPPORT_RESERVED;
+    return err_set(e, code, "%s%.*s%s:%u: %s%s", v6 ? "[" : "", STR_ARG(host), v6 ? "]" : "",
+                   a->port, reason(error),
+                   needs_root ? "; ports below 1024 need root or CAP_NET_BIND_SERVICE" : "");
 }
 
 enum err_code listener_bind(const struct listener_address *a, int *ret, struct err *e)

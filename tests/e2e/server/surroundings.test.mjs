@@ -73,6 +73,15 @@ test('without /proc it says so and ends', { skip: SANITIZED && 'ASan needs /proc
     assert.equal(result.status, 1);
 });
 
+test('without the permission for a low port, it says what is missing', () => {
+    const file = join(temporaryDirectory(), 'c.json');
+    writeFileSync(file, JSON.stringify({ storage: { type: 'memory' }, proxy: { host: '0.0.0.0', port: 80 }, admin: { enabled: false } }));
+    const [command, ...args] = [...unshare('--net'), 'setpriv', '--bounding-set=-net_bind_service', '--inh-caps=-all', SERVER, '-c', file];
+    const result = spawnSync(command, args, { encoding: 'utf8', timeout: 20000 });
+    assert.match(result.stderr, /0\.0\.0\.0:80: permission denied; ports below 1024 need root or CAP_NET_BIND_SERVICE/);
+    assert.equal(result.status, 1);
+});
+
 test('where executable memory is not allowed, one warning says that modules are slower', async () => {
     const program = join(temporaryDirectory(), 'deny');
     execFileSync('cc', ['-DDENY_MAIN', resolve('tests/e2e/shim/deny_executable_memory.c'), '-o', program]);
