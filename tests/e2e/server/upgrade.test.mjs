@@ -98,6 +98,12 @@ test('an upgrade keeps every address that the servers listen on', async () => {
     });
 });
 
+test('the log says if an upgrade finds the binary that is running', () => withOwnProgram({}, async (gateway) => {
+    assert.match(await upgrade(gateway), /dgate-server has not changed: the running binary starts again/);
+    install(gateway, SERVER);
+    assert.doesNotMatch(await upgrade(gateway), /has not changed/);
+}));
+
 test('an upgrade under load keeps the process, the state and every request', async () => {
     await withUpstream((req, res) => res.end('ok'), async (url, upstream) => {
         upstream.on('upgrade', echoUpgrade);

@@ -308,6 +308,8 @@ struct upgrade_check *upgrade_check_start(struct loop *l, const char *program, c
                                 .user = user,
                                 .output = -1};
     timeout_init(&c->timeout, l, on_timeout);
+    if (is_running_binary(program))
+        log_info("server", "%s has not changed: the running binary starts again", program);
     struct err e = {0};
     if (!run_step(c, &e)) {
         log_error("server", "%s", e.msg);
