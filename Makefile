@@ -86,7 +86,7 @@ soak: deps-test release ## run the combination test for 200,000 exchanges, and l
 test-cluster: deps-test release ## inject faults into a cluster for a minute and check linearizability (needs root and Go)
 	FAULT_SECONDS=20 node tests/cluster/run.mjs
 	FAULT_SECONDS=20 SEED=2 ONLY=operator node tests/cluster/run.mjs
-	tools/test-e2e tests/cluster/runbook.test.mjs tests/cluster/clones.test.mjs
+	tools/test-e2e tests/cluster/runbook.test.mjs tests/cluster/clones.test.mjs tests/cluster/hosts.test.mjs
 
 released: deps-run
 	@tools/released $(LAST_RELEASE) >/dev/null

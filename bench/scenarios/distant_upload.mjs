@@ -49,7 +49,7 @@ async function inNamespace() {
 export async function run() {
     const unshare = ['--net', '--pid', '--mount-proc', '--fork', '--kill-child'];
     if (spawnSync('unshare', [...unshare, 'true']).status !== 0) return addSkipped(names, 'needs root');
-    const { stdout } = await promisify(execFile)('unshare', [...unshare, process.execPath, SELF], { env: ENVIRONMENT });
+    const { stdout } = await promisify(execFile)('setpriv', ['--pdeathsig', 'KILL', 'unshare', ...unshare, process.execPath, SELF], { env: ENVIRONMENT });
     for (const { size, rounds } of JSON.parse(stdout)) {
         const ratios = rounds.map(({ http1, http2 }) => http1 / http2);
         const speed = (key) => median(rounds.map((round) => round[key])).toFixed(1);

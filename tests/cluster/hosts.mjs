@@ -11,7 +11,8 @@ export const OUR_ADDRESS = '192.0.2.254';
 export function isolate() {
     if (process.pid !== 1) {
         const options = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
-        process.exit(spawnSync('unshare', [...options, ...process.argv], { stdio: 'inherit' }).status ?? 1);
+        // unshare ignores SIGTERM, and would outlive this process.
+        process.exit(spawnSync('setpriv', ['--pdeathsig', 'KILL', 'unshare', ...options, ...process.argv], { stdio: 'inherit' }).status ?? 1);
     }
     process.once('SIGINT', () => process.exit(1));
     run(`mount -t tmpfs none /run
