@@ -22,8 +22,8 @@ const inParts = (count: number, row: Row): Row[] =>
 
 const soak = (script: string, minutes: number): Row => ({ name: `soak:${script}`, run: `node tests/soak/${script}.mjs`, minutes, seed: 1 });
 
-const faults = (seed: number, settings: string): Row =>
-    ({ name: `soak-cluster:${seed}`, run: `FAULTS=100 ETCD=3.4,3.5,3.6 ${settings} node tests/cluster/run.mjs`, minutes: 15, seed, needs: [...ROOT, 'Go', 'loop devices'] });
+const faults = (seed: number, settings: string, minutes: number): Row =>
+    ({ name: `soak-cluster:${seed}`, run: `FAULTS=100 ETCD=3.4,3.5,3.6 ${settings} node tests/cluster/run.mjs`, minutes, seed, needs: [...ROOT, 'Go', 'loop devices'] });
 
 const BUILDS: Build[] = [
     { name: 'release', run: 'make release', minutes: 7, output: `${BUILD}/release/bin/dgate-server` },
@@ -52,7 +52,7 @@ const CI: Row[] = [
 ];
 
 const PACKAGING: Row[] = [
-    target('test-dist', 10, { builds: ['dist', 'released'], needs: [...ROOT, 'user namespaces', HISTORY], tests: ['mixed'] }),
+    target('test-dist', 7, { builds: ['dist', 'released'], needs: [...ROOT, 'user namespaces', HISTORY], tests: ['mixed'] }),
     { name: 'test-packages', run: `${MAKE} test-packages`, minutes: 15, needs: ROOT, tests: [] },
     { name: 'reproducible', run: `${MAKE} deb; tests/packages/equal`, minutes: 9, ignores: MANUAL, tests: [] },
     { name: 'test-http3-dist', run: `${MAKE} test-http3 FROM_DIST=1`, minutes: 4, builds: ['dist'], needs: [...ROOT, 'Go'], tests: ['http3', 'e2e'] },
@@ -61,19 +61,19 @@ const PACKAGING: Row[] = [
 ];
 
 const SLOW: Row[] = [
-    ...inParts(2, target('test-released', 36, { needs: ['root', HISTORY], tests: [] })),
+    ...inParts(2, target('test-released', 44, { needs: ['root', HISTORY], tests: [] })),
     ...['8b481b6', 'c44c59c', 'f6f50a2'].map((commit) =>
         ({ name: `test-mixed-older:${commit}`, run: `${MAKE} test-mixed-older RELEASE=${commit}`, minutes: 6, needs: [HISTORY], tests: ['mixed'] })),
-    target('test-engine-unstable', 3, { needs: ROOT, ignores: MANUAL, tests: [] }),
-    target('test-outages', 10, { ignores: MANUAL, tests: ['e2e'] }),
+    target('test-engine-unstable', 1, { needs: ROOT, ignores: MANUAL, tests: [] }),
+    target('test-outages', 3, { ignores: MANUAL, tests: ['e2e'] }),
     target('test-databases', 5, { tests: ['databases'] }),
-    target('test-docker', 15, { needs: [...ROOT, 'micromamba'], tests: ['docker'] }),
-    target('test-kubernetes', 20, { needs: [...ROOT, 'Go', 'micromamba'], tests: ['kubernetes'] }),
-    target('test-kubernetes-slow', 20, { builds: ['release', 'released'], needs: [...ROOT, 'Go', 'micromamba', HISTORY], tests: ['kubernetes'] }),
+    target('test-docker', 9, { needs: [...ROOT, 'micromamba'], tests: ['docker'] }),
+    target('test-kubernetes', 16, { needs: [...ROOT, 'Go', 'micromamba'], tests: ['kubernetes'] }),
+    target('test-kubernetes-slow', 8, { builds: ['release', 'released'], needs: [...ROOT, 'Go', 'micromamba', HISTORY], tests: ['kubernetes'] }),
     target('interop', 15, { needs: ['Go'], tests: [] }),
-    target('interop-packages', 8, { tests: [] }),
+    target('interop-packages', 2, { tests: [] }),
     target('interop-collector', 6, { needs: ['Go'], tests: [] }),
-    target('interop-llama', 5, { needs: ['micromamba'], tests: [] }),
+    target('interop-llama', 2, { needs: ['micromamba'], tests: [] }),
     { name: 'lint-all', run: 'make deps-lint; tools/check-tidy --all', minutes: 12, builds: [], ignores: MANUAL, tests: [] },
     ...inParts(2, { name: 'test-fast', run: 'make e2e PRESET=fast', minutes: 36, builds: ['fast'], tests: ['e2e'] }),
     target('test-sanitized-short', 5, { builds: ['sanitized'], ignores: MANUAL, tests: ['e2e'] }),
@@ -101,11 +101,11 @@ const SEARCHES: Row[] = [
         minutes: 6,
         needs: ['Go'],
     })),
-    faults(3, 'NODES=3'),
-    faults(5, 'NODES=5'),
-    faults(13, 'NODES=3 ONLY=operator'),
-    faults(14, 'NODES=3 ONLY=operator'),
-    faults(15, 'NODES=5 ONLY=operator'),
+    faults(3, 'NODES=3', 21),
+    faults(5, 'NODES=5', 40),
+    faults(13, 'NODES=3 ONLY=operator', 31),
+    faults(14, 'NODES=3 ONLY=operator', 31),
+    faults(15, 'NODES=5 ONLY=operator', 51),
     target('fuzz-import', 5, { builds: [], seed: 1 }),
     ...inParts(2, { name: 'fuzz', run: 'FUZZ_SEED=$SEED make fuzz', minutes: 30, builds: ['fuzz-targets'], seed: 1 }),
 ];
