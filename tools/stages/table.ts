@@ -100,6 +100,7 @@ const SEARCHES: Row[] = [
         run: `etcd=$(tools/etcd ${version}); DGATE_ETCD=$etcd tools/test-e2e tests/e2e/cluster/cluster_{quota,recovery}.test.mjs`,
         minutes: 6,
         needs: ['Go'],
+        tests: ['e2e'],
     })),
     faults(3, 'NODES=3', 21),
     faults(5, 'NODES=5', 40),
