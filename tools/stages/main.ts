@@ -1,7 +1,7 @@
 // Runs the stages of table.ts.
 //
 //     tools/ts.mjs tools/stages/main.ts [STAGE ...]              these stages or suites; default: those of CI
-//     tools/ts.mjs tools/stages/main.ts --release [STAGE ...]    the release check; it reads MINUTES and CANDIDATE
+//     tools/ts.mjs tools/stages/main.ts --release [STAGE ...]    the release check; it reads MINUTES, CANDIDATE and MERGE
 import { runStages } from './ci';
 import { checkRelease } from './release_check';
 import { RELEASE_BIN } from './stage';

@@ -13,6 +13,8 @@ export interface Entry {
     /** The hash of the tracked files that the stage does not ignore. */
     inputs: string;
     commit: string;
+    /** When it was recorded, in ISO 8601 and UTC. */
+    time?: string;
     /** The release candidate at that time. */
     candidate?: string;
     seed?: number;
@@ -32,15 +34,15 @@ export type Status = Entry['result'] | 'outdated' | 'not run';
 
 const hashOf = (value: unknown): string => createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 32);
 
-export function readRecord(): ReleaseRecord {
-    if (!existsSync(RECORD)) return { stages: {} };
+export function readRecord(file: string = RECORD): ReleaseRecord {
+    if (!existsSync(file)) return { stages: {} };
     try {
-        const { checksum, ...record } = JSON.parse(readFileSync(RECORD, 'utf8'));
+        const { checksum, ...record } = JSON.parse(readFileSync(file, 'utf8'));
         if (checksum === hashOf(record)) return record;
     } catch {
         // Broken JSON, as after a merge conflict, gets the same advice.
     }
-    throw new Error(`${RECORD} was edited, but only the release check may write it: restore it from git, or delete it to start again`);
+    throw new Error(`${file} was edited, but only the release check may write it: restore it from git, or delete it to start again`);
 }
 
 /** Drops the stages that the table no longer has. The checksum reveals an edit or a merge; it is no signature. */

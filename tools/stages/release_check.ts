@@ -1,5 +1,5 @@
 // make release-check: runs the stages that have no valid pass, one at a time, until the time is up.
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { BUILD } from '../testing/e2e';
 import { tryGit } from '../testing/git';
 import { execute } from '../testing/queue';
@@ -47,6 +47,18 @@ class ReleaseCheck {
         const entry = this.record.stages[stage.name];
         if (entry === undefined || entry.result === 'passed') return 1;
         return entry.result === 'failed' && entry.inputs !== this.#checkout.inputsOf(stage) ? 0 : 2;
+    }
+
+    /** Adds the record of another checkout. If both have a result that counts here, the later one stays. */
+    merge(file: string): void {
+        if (!statSync(file, { throwIfNoEntry: false })?.isFile()) throw new Error(`MERGE is "${file}": use the file ${RECORD} of another checkout`);
+        const theirs = { ...readRecord(file), candidate: this.record.candidate };
+        for (const stage of this.table.stages) {
+            const counts = (record: ReleaseRecord): boolean => !['not run', 'outdated'].includes(statusOf(stage, this.table, record, this.#checkout));
+            const timeIn = (record: ReleaseRecord): string => record.stages[stage.name]?.time ?? '';
+            if (counts(theirs) && (!counts(this.record) || timeIn(theirs) > timeIn(this.record))) this.record.stages[stage.name] = theirs.stages[stage.name];
+        }
+        writeRecord(this.record, this.table);
     }
 
     async attempt(stage: Stage): Promise<void> {
@@ -108,6 +120,7 @@ class ReleaseCheck {
             result,
             inputs: this.#checkout.inputsOf(stage),
             commit: this.#checkout.commit,
+            time: new Date().toISOString(),
             candidate: this.record.candidate,
             seed: stage.seed,
             passed,
@@ -122,10 +135,15 @@ class ReleaseCheck {
 
 /** Named stages run even if they have passed. Returns the exit status, which always judges the whole table. */
 export async function checkRelease(table: Table, names: string[]): Promise<number> {
-    const { MINUTES, CANDIDATE } = process.env;
+    const { MINUTES, CANDIDATE, MERGE } = process.env;
     const stages = (names.length > 0 ? stagesNamed(table, names) : table.stages).map(withSeed);
     const record = readRecord();
     const check = new ReleaseCheck(table, record, deadlineOf(MINUTES));
+    if (MERGE) {
+        if (MINUTES || CANDIDATE || names.length > 0) throw new Error('MERGE runs no stage: use it without MINUTES, CANDIDATE and STAGES');
+        check.merge(MERGE);
+        return check.report();
+    }
     if (CANDIDATE) {
         record.candidate = candidateOf(CANDIDATE);
         console.log(`The candidate is ${record.candidate.slice(0, 12)}. Random searches from before it will run again.`);

@@ -65,6 +65,34 @@ test('the release check starts only what fits, and resumes in another clone', ()
     assert.deepEqual(Object.keys(second.record().stages), ['b', 'c', 'd']);
 });
 
+test('MERGE takes the later results of another clone, if they count', () => {
+    const table = { stages: [step('a', 'test ! -e build/broken'), step('b'), step('fuzz', 'true', { seed: 1 })] };
+    const first = repository(table);
+    first.run({ CANDIDATE: 'HEAD', names: ['a'] });
+    first.commit();
+    const second = repository(table, first);
+    const MERGE = join(second.cwd, RECORD);
+    assert.equal(first.run({ MERGE }).outcome, '=> incomplete');
+    second.run();
+    assert.equal(first.run({ MERGE }).outcome, '=> passed');
+
+    writeFileSync(join(second.cwd, 'build/broken'), '');
+    second.run({ names: ['a'] });
+    assert.equal(first.run({ MERGE }).outcome, '=> failed');
+    first.run();
+    assert.equal(first.run({ MERGE }).outcome, '=> passed');
+
+    const before = first.record();
+    second.commit({ 'a.c': 'x' });
+    assert.equal(second.run({ CANDIDATE: 'HEAD' }).outcome, 'a b fuzz => failed');
+    assert.equal(first.run({ MERGE }).outcome, '=> passed'); // other files, and another candidate
+    for (const path of ['missing', second.cwd]) assert.match(first.run({ MERGE: path }).stderr, /Error: MERGE is "/);
+    assert.match(first.run({ MERGE, names: ['a'] }).stderr, /Error: MERGE runs no stage/);
+    writeFileSync(MERGE, JSON.stringify({ ...second.record(), stages: before.stages }));
+    assert.ok(first.run({ MERGE }).stderr.includes(`${MERGE} was edited`));
+    assert.deepEqual(first.record(), before);
+});
+
 test('a stage that overruns is stopped with its processes, loses its pass, and blocks no other', async () => {
     const { cwd, run, record } = repository({ stages: [step('a', '[ ! -e build/pid ] || { sleep 600 & echo $! >build/pid; wait; }'), step('b')] });
     run({ names: ['a'] });
