@@ -42,7 +42,8 @@ export function readRecord(file: string = RECORD): ReleaseRecord {
     } catch {
         // Broken JSON, as after a merge conflict, gets the same advice.
     }
-    throw new Error(`${file} was edited, but only the release check may write it: restore it from git, or delete it to start again`);
+    const advice = file === RECORD ? 'restore it from git, or delete it to start again' : 'copy the record again';
+    throw new Error(`${file} was edited, but only the release check may write it: ${advice}`);
 }
 
 /** Drops the stages that the table no longer has. The checksum reveals an edit or a merge; it is no signature. */

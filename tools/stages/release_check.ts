@@ -1,5 +1,6 @@
 // make release-check: runs the stages that have no valid pass, one at a time, until the time is up.
 import { existsSync, statSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
 import { BUILD } from '../testing/e2e';
 import { tryGit } from '../testing/git';
 import { execute } from '../testing/queue';
@@ -16,6 +17,8 @@ const MACHINE_VARIABLES = [
     /^(GO[A-Z]+$|(LC|XDG|SUDO|CCACHE|NPM_CONFIG|PIP|PYENV|JAVA|MAVEN|CONDA|MAMBA|HF)_)/i,
     /_PROXY$|^SSL_CERT_|_CA_(CERTS|BUNDLE)$|_CAINFO$/i,
 ];
+// In a merge, each status replaces those before it. So no clock and no older clone can hide a failure.
+const MERGE_ORDER: Status[] = ['not run', 'outdated', 'stopped', 'skipped', 'passed', 'failed'];
 const BEGUN = { passed: 0, failed: 0, skips: [], seconds: 0, cpuSeconds: 0 };
 
 function deadlineOf(minutes: string | undefined): number {
@@ -49,14 +52,19 @@ class ReleaseCheck {
         return entry.result === 'failed' && entry.inputs !== this.#checkout.inputsOf(stage) ? 0 : 2;
     }
 
-    /** Adds the record of another checkout. If both have a result that counts here, the later one stays. */
+    /** Adds the results of another checkout that count here. Of two equal results, the later one stays. */
     merge(file: string): void {
-        if (!statSync(file, { throwIfNoEntry: false })?.isFile()) throw new Error(`MERGE is "${file}": use the file ${RECORD} of another checkout`);
-        const theirs = { ...readRecord(file), candidate: this.record.candidate };
+        if (!existsSync(file) || !statSync(file).isFile()) throw new Error(`MERGE is "${file}": use the file ${RECORD} of another checkout`);
+        const other = { ...readRecord(file), candidate: this.record.candidate };
         for (const stage of this.table.stages) {
-            const counts = (record: ReleaseRecord): boolean => !['not run', 'outdated'].includes(statusOf(stage, this.table, record, this.#checkout));
-            const timeIn = (record: ReleaseRecord): string => record.stages[stage.name]?.time ?? '';
-            if (counts(theirs) && (!counts(this.record) || timeIn(theirs) > timeIn(this.record))) this.record.stages[stage.name] = theirs.stages[stage.name];
+            const [ours, theirs] = [this.record.stages[stage.name], other.stages[stage.name]];
+            if (theirs === undefined || isDeepStrictEqual(ours, theirs)) continue;
+            const status = statusOf(stage, this.table, other, this.#checkout);
+            const lead = MERGE_ORDER.indexOf(status) - MERGE_ORDER.indexOf(this.statusOf(stage));
+            const isTaken = status !== 'outdated' && (lead > 0 || (lead === 0 && (theirs.time ?? '') > (ours?.time ?? '')));
+            const reason = status === 'outdated' ? 'it is outdated here' : `ours has ${this.statusOf(stage)}`;
+            console.log(`${stage.name}: ${theirs.result} on ${theirs.commit.slice(0, 12)}: ${isTaken ? 'taken' : `ignored, because ${reason}`}`);
+            if (isTaken) this.record.stages[stage.name] = theirs;
         }
         writeRecord(this.record, this.table);
     }
@@ -139,7 +147,7 @@ export async function checkRelease(table: Table, names: string[]): Promise<numbe
     const stages = (names.length > 0 ? stagesNamed(table, names) : table.stages).map(withSeed);
     const record = readRecord();
     const check = new ReleaseCheck(table, record, deadlineOf(MINUTES));
-    if (MERGE) {
+    if (MERGE !== undefined) {
         if (MINUTES || CANDIDATE || names.length > 0) throw new Error('MERGE runs no stage: use it without MINUTES, CANDIDATE and STAGES');
         check.merge(MERGE);
         return check.report();

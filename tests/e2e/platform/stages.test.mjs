@@ -65,8 +65,8 @@ test('the release check starts only what fits, and resumes in another clone', ()
     assert.deepEqual(Object.keys(second.record().stages), ['b', 'c', 'd']);
 });
 
-test('MERGE takes the later results of another clone, if they count', () => {
-    const table = { stages: [step('a', 'test ! -e build/broken'), step('b'), step('fuzz', 'true', { seed: 1 })] };
+test('MERGE takes the results of another clone that count, and hides no failure', () => {
+    const table = { stages: [step('a', 'test ! -e build/broken'), step('b', '[ ! -e build/broken ] || echo "b: SKIPPED: needs a GPU"'), step('fuzz', 'true', { seed: 1 })] };
     const first = repository(table);
     first.run({ CANDIDATE: 'HEAD', names: ['a'] });
     first.commit();
@@ -77,16 +77,19 @@ test('MERGE takes the later results of another clone, if they count', () => {
     assert.equal(first.run({ MERGE }).outcome, '=> passed');
 
     writeFileSync(join(second.cwd, 'build/broken'), '');
-    second.run({ names: ['a'] });
-    assert.equal(first.run({ MERGE }).outcome, '=> failed');
-    first.run();
-    assert.equal(first.run({ MERGE }).outcome, '=> passed');
+    second.run({ names: ['a', 'b', 'fuzz'] });
+    first.run({ names: ['a'] });
+    const { outcome, stdout } = first.run({ MERGE });
+    assert.equal(outcome, '=> failed');
+    assert.match(stdout, /^a: failed on \w+: taken\nb: skipped on \w+: ignored, because ours has passed\nfuzz: passed on \w+: taken\n/);
+    assert.equal(first.run().outcome, 'a => passed');
+    assert.equal(second.run({ MERGE: join(first.cwd, RECORD) }).outcome, '=> failed');
 
     const before = first.record();
     second.commit({ 'a.c': 'x' });
     assert.equal(second.run({ CANDIDATE: 'HEAD' }).outcome, 'a b fuzz => failed');
-    assert.equal(first.run({ MERGE }).outcome, '=> passed'); // other files, and another candidate
-    for (const path of ['missing', second.cwd]) assert.match(first.run({ MERGE: path }).stderr, /Error: MERGE is "/);
+    assert.match(first.run({ MERGE }).stdout, /^(.*: ignored, because it is outdated here\n){3}/);
+    for (const path of ['', 'missing', second.cwd]) assert.match(first.run({ MERGE: path }).stderr, /Error: MERGE is "/);
     assert.match(first.run({ MERGE, names: ['a'] }).stderr, /Error: MERGE runs no stage/);
     writeFileSync(MERGE, JSON.stringify({ ...second.record(), stages: before.stages }));
     assert.ok(first.run({ MERGE }).stderr.includes(`${MERGE} was edited`));
