@@ -79,7 +79,14 @@ test('truncation does not change what a snapshot sends', async () => {
     await makePopular('c.bin', content);
     const download = await stall('c.bin');
     truncateSync(site.path('c.bin'), 200001);
-    assert.ok(Buffer.concat(await download.toArray()).equals(content));
+    const chunks = [];
+    await download.forEach((chunk) => chunks.push(chunk)).catch(async () => {
+        // A timer drops the snapshot of a changed file, and may fire at any moment.
+        await gateway.logged('cannot read the file for /c.bin: it became shorter');
+        assert.equal(snapshots(), 0);
+    });
+    const received = Buffer.concat(chunks);
+    assert.ok(received.equals(download.complete ? content : content.subarray(0, received.length)));
     assert.ok((await get('c.bin')).bytes.equals(content.subarray(0, 200001)));
     await remove('c.bin');
 });
