@@ -56,7 +56,8 @@ static enum err_code save(struct store_write *w, uint64_t revision, struct str k
 }
 
 struct keys {
-    VEC_OF(struct str); /* owned */
+    VEC_OF(struct str);  /* owned */
+    struct str previous; /* the last record seen */
 };
 
 static bool add_key(void *user, struct str key, struct str value)
@@ -67,15 +68,28 @@ static bool add_key(void *user, struct str key, struct str value)
     return true;
 }
 
-static void add_owners(struct keys *keys, struct store_write *w, struct str resource)
+/* Most nodes have the same record, and a takeover needs only one of them. */
+static bool add_distinct(void *user, struct str key, struct str value)
 {
+    struct keys *keys = user;
+    if (str_eq(value, keys->previous) || str_eq(value, WRITER_RECORDS_TOMBSTONE))
+        return true;
+    keys->previous = value;
+    return add_key(keys, key, value);
+}
+
+/* A deletion removes all owners. A write leaves the records, but their writers may then update them
+ * in a change that has no history. */
+static void add_owners(struct keys *keys, struct store_write *w, const struct engine_op *op)
+{
+    const bool is_deletion = op->type == ENGINE_DELETE;
     struct buf key;
     struct str value = {0};
     buf_init(&key, STORE_KEY_MAX);
-    if (writer_records_prefix(&key, resource))
-        store_write_each(w, STORE_META, buf_str(&key), add_key, keys);
+    if (writer_records_prefix(&key, op->key))
+        store_write_each(w, STORE_META, buf_str(&key), is_deletion ? add_key : add_distinct, keys);
     buf_clear(&key);
-    if (buf_add(&key, MEMBER) && buf_add(&key, resource) &&
+    if (is_deletion && buf_add(&key, MEMBER) && buf_add(&key, op->key) &&
         store_write_get(w, STORE_RESOURCES, buf_str(&key), &value))
         (void)add_key(keys, buf_str(&key), value);
     buf_finish(&key);
@@ -92,8 +106,7 @@ enum err_code owner_history_record(struct store_write *w, uint64_t revision,
         return ERR_OK;
     if (str_starts(op->key, MEMBER))
         return save(w, revision, op->key, bytes, e);
-    if (op->type == ENGINE_DELETE)
-        add_owners(&keys, w, op->key);
+    add_owners(&keys, w, op);
     for (size_t i = 0; i < keys.n; i++) {
         if (code == ERR_OK)
             code = save(w, revision, keys.v[i], bytes, e);

@@ -8,8 +8,8 @@
 
 #include "state/commit/engine.h"
 
-/* Records the owners that op replaces or deletes, and adds their size to *bytes. Call it before op
- * is applied, and after history_record(). */
+/* Records the owners that op replaces, or whose resource it changes, and adds their size to *bytes.
+ * Call it before op is applied, and after history_record(). */
 enum err_code owner_history_record(struct store_write *w, uint64_t revision,
                                    const struct engine_op *op, uint64_t *bytes, struct err *e)
     __attribute__((warn_unused_result));

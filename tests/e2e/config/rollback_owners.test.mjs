@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
+import { settled, withServers } from '../lib/cluster.mjs';
 import { dgate } from '../lib/dgate.mjs';
 import { SECRET_ROUTE } from '../lib/encryption.mjs';
 import { until, withGateway } from '../lib/gateway.mjs';
@@ -49,6 +50,38 @@ test('the file deletes a restored route again', () => withGateway({ workers: 1 }
     await deploy(gateway, { routes: [route('shop')] });
     await post(gateway, 'rollback', { to });
     assert.match((await deploy(gateway, { routes: [route('shop')] })).output, /deleted route default\/debug[^]*: reloaded/);
+}));
+
+const withCors = (name) => ({ ...route(name), policies: { ...route(name).policies, cors: { origins: ['*'] } } });
+const policiesOf = async (gateway, name) => Object.keys((await gateway.admin('GET', `/api/v1/route/${name}`)).json.data.policies).sort();
+
+test('the file removes a policy from a backup again, if the admin API had removed it first', () => withGateway({ workers: 1 }, async (gateway) => {
+    await deploy(gateway, { routes: [withCors('r')] });
+    const backup = (await gateway.admin('GET', '/api/v1/backup')).json;
+    const file = { routes: [route('r')] };
+    await deploy(gateway, file);
+    const { revision: to } = await post(gateway, 'restore', backup);
+    await gateway.put('route', route('r'));
+    await deploy(gateway, file);
+    await post(gateway, 'rollback', { to });
+    assert.deepEqual(await policiesOf(gateway, 'r'), ['cors', 'respond']);
+    await deploy(gateway, file);
+    assert.deepEqual(await policiesOf(gateway, 'r'), ['respond']);
+}));
+
+test("the file removes a policy again, if another node's file had removed it first", () => withServers(async (servers) => {
+    const first = await servers.node('n1');
+    const second = await servers.node('n2', first, { cluster: { non_voting: true } });
+    const { revision: to } = await deploy(first, { routes: [withCors('r')] });
+    const file = { routes: [route('r')] };
+    for (const node of [second, first]) {
+        await settled([first, second]);
+        await deploy(node, file);
+    }
+    await post(first, 'rollback', { to });
+    assert.deepEqual(await policiesOf(first, 'r'), ['cors', 'respond']);
+    await deploy(first, file);
+    assert.deepEqual(await policiesOf(first, 'r'), ['respond']);
 }));
 
 test('a rotated dataFile secret keeps its value', () => withGateway({ workers: 1 }, async (gateway) => {
