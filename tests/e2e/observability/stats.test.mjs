@@ -6,7 +6,7 @@ import http from 'node:http';
 import test from 'node:test';
 import { assertError, coded } from '../lib/errors.mjs';
 import { CLI, cli } from '../lib/cli.mjs';
-import { SANITIZED, until, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { until, withGateway, withUpstream } from '../lib/gateway.mjs';
 
 const stats = async (gateway, path = '') => {
     const response = await gateway.admin('GET', `/api/v1/stats${path}`);
@@ -30,9 +30,9 @@ async function withRoutes(config, fn) {
 }
 
 test('a request is counted for every resource that it involves', async () => {
-    await withRoutes({}, async (gateway) => {
-        // Sanitizers slow down the host calls of the second function, but not the compiled loop.
-        await gateway.module('m', `export const requestModifier = () => { for (let i = 0; i < ${SANITIZED ? 3e8 : 3e6}; i++); };
+    // The loop must outweigh the first use of the API in the second function, which took up to 50 ms.
+    await withRoutes({ limits: { module_cpu_ms: 2000 } }, async (gateway) => {
+        await gateway.module('m', `export const requestModifier = () => { for (let i = 0; i < 2e8; i++); };
             export const responseModifier = async (ctx) => { if (ctx.upstream().statusCode === 503) throw new Error("no"); };`);
         await gateway.put('route', { name: 'c', paths: ['/c/**'], methods: ['*'], service: 's', modules: ['m'] });
         await gateway.proxy('/a/x', { method: 'POST', body: '12345' });
