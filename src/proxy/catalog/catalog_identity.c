@@ -173,7 +173,7 @@ static __attribute__((noinline)) void update(struct catalog_route *r)
 {
     const struct catalog_identity *x = r->identity.of_namespace;
     json_t *names = NULL;
-    if (json_object_size(x->by_service) > 0 &&
+    if ((json_object_size(x->by_service) > 0 || identity_headers_has_claim(r->model)) &&
         !model_strings_has(&r->model->tags, IDENTITY_HEADERS_ACCEPT))
         names = trusted_by_upstreams(x, (struct guard_settings){r->model, r->ns});
     add_tagged(&names, r->model, IDENTITY_HEADERS_DROP);

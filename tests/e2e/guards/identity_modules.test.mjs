@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import http from 'node:http';
 import test from 'node:test';
 import { until, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { npmProject } from '../lib/npm_project.mjs';
 
 const echo = (request, response) => request.resume().on('end', () => response.end(JSON.stringify({ ...request.headers, trailers: request.trailers })));
 
@@ -106,3 +107,27 @@ test("a site's application sees only the identity that the site has checked", ()
     assert.deepEqual(await Promise.all(['/', '/admin/x', '/accepted'].map((path) => seen('app.test', path))), [null, 'ada', 'forged']);
     assert.equal(await seen('other.test', '/'), 'forged');
 })));
+
+test('the tag works on a route without a service, also if no other route has it', () => withGateway({ workers: 1 }, async (gateway) => {
+    await gateway.module('app', 'export default { fetch: (request) => Response.json([...request.headers]) };');
+    const route = { name: 'r', paths: ['/r'], modules: ['app'] };
+    await gateway.put('route', route);
+    assert.match(await post(gateway, '/r'), /forged/);
+    await gateway.put('route', { ...route, tags: ['identity-header:Remote-User'] });
+    assert.doesNotMatch(await post(gateway, '/r'), /forged/);
+}));
+
+test("the tag of a path that has only a module protects the site's upstream", (t) => withUpstream(echo, (upstream) => {
+    const dir = npmProject(t, { 'own.js': sources().own, 'pass.js': 'export function requestModifier() {}' });
+    const site = {
+        upstream,
+        '/admin/**': { module: `${dir}/own.js`, tags: ['identity-header:Remote-User'] },
+        '/other/**': { module: `${dir}/pass.js` },
+        '/accepted': { tags: ['accept:identity_header_passed'] },
+    };
+    return withGateway({ sites: { 'http://127.0.0.1': site } }, async (gateway) => {
+        for (const path of ['/', '/admin/x', '/other/x']) assert.doesNotMatch(await post(gateway, path), /forged/, path);
+        assert.equal(JSON.parse(await post(gateway, '/admin/x'))['remote-user'], 'guest');
+        assert.match(await post(gateway, '/accepted'), /forged/);
+    });
+}));

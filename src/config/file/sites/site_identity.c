@@ -122,6 +122,17 @@ static void add_names(json_t *owner, json_t *names)
     json_decref(model.policies);
 }
 
+/* A claim counts for the services of its route, so the fallback route needs it too. That includes a
+ * claim that the user wrote. */
+static void share_claims(json_t *route, json_t *target)
+{
+    const json_t *tags = target != route ? site_output_member(route, "tags", NULL) : NULL;
+    json_each (tag, tags) {
+        if (str_starts(json_text_str(tag), STR(IDENTITY_HEADERS_CLAIM)))
+            site_output_tag(target, json_string_value(tag));
+    }
+}
+
 static void collect(const struct job *j, json_t *route)
 {
     const json_t *backends = site_output_member(route, "backends", NULL);
@@ -130,11 +141,9 @@ static void collect(const struct job *j, json_t *route)
     for (size_t i = 0; i < json_array_size(backends); i++)
         add_names(json_array_get(backends, i), names);
     json_t *trusted = json_array_size(names) > 0 ? exchange(j, route, names) : NULL;
-    for (size_t i = 0; json_object_size(trusted) > 0 && i < json_array_size(names); i++) {
-        const struct str name = json_text_str(json_array_get(names, i));
-        add_tag(route, IDENTITY_HEADERS_CLAIM, name);
-        add_tag(target_of(j, route), IDENTITY_HEADERS_CLAIM, name);
-    }
+    for (size_t i = 0; json_object_size(trusted) > 0 && i < json_array_size(names); i++)
+        add_tag(route, IDENTITY_HEADERS_CLAIM, json_text_str(json_array_get(names, i)));
+    share_claims(route, target_of(j, route));
     json_decref(trusted);
     json_decref(names);
 }
