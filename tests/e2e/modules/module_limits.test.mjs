@@ -113,6 +113,11 @@ function residentMb(g) {
     return Number(readFileSync(`/proc/${worker.pid}/statm`, 'utf8').split(' ')[1]) * 4096 / 2 ** 20;
 }
 
+// ASan itself keeps about as much freed memory as this margin, so only the other builds can check it.
+async function memoryIsBack(g, level, ms) {
+    if (!SANITIZED) await until('the memory is back', () => residentMb(g) < level + HEAP_MB * 0.75, ms);
+}
+
 // Statuses that say: this one used too much.
 for (const [name, source] of LOOPS) {
     test(`${name}: 503, limit cpu`, async () => {
@@ -226,7 +231,7 @@ for (const [name, body] of GREEDY) {
                 assert.ok(answer.status === 503 || answer.status === 500, answer.text);
                 if (answer.status === 503) assert.equal(answer.json.limit, 'heap');
                 assert.ok(residentMb(g) < level + 8 * HEAP_MB);
-                await until('the memory is back', () => residentMb(g) < level + HEAP_MB * 0.75, 30000);
+                await memoryIsBack(g, level, 30000);
             });
         });
     });
@@ -261,7 +266,7 @@ for (const [name, body] of GREEDY) {
                 // The discarded instance retains its variables until a request loads its replacement.
                 if (/\bkeep\b/.test(body))
                     await until('the instance is replaced', async () => (await g.proxy(`${path}?kept=1`)).text === '0');
-                await until('the memory is back', () => residentMb(g) < level + HEAP_MB * 0.75, 60000);
+                await memoryIsBack(g, level, 60000);
             });
         });
     });
