@@ -117,16 +117,21 @@ test('the tag works on a route without a service, also if no other route has it'
     assert.doesNotMatch(await post(gateway, '/r'), /forged/);
 }));
 
-test("the tag of a path that has only a module protects the site's upstream", (t) => withUpstream(echo, (upstream) => {
-    const dir = npmProject(t, { 'own.js': sources().own, 'pass.js': 'export function requestModifier() {}' });
+test("the tag of a path that has only a module protects the site's upstream and modules", (t) => withUpstream(echo, (upstream) => {
+    const dir = npmProject(t, {
+        'own.js': sources().own,
+        'pass.js': 'export function requestModifier() {}',
+        'app.js': 'export default { fetch: (request) => Response.json([...request.headers]) };',
+    });
     const site = {
         upstream,
         '/admin/**': { module: `${dir}/own.js`, tags: ['identity-header:Remote-User'] },
         '/other/**': { module: `${dir}/pass.js` },
+        '/app': { module: `${dir}/app.js` },
         '/accepted': { tags: ['accept:identity_header_passed'] },
     };
     return withGateway({ sites: { 'http://127.0.0.1': site } }, async (gateway) => {
-        for (const path of ['/', '/admin/x', '/other/x']) assert.doesNotMatch(await post(gateway, path), /forged/, path);
+        for (const path of ['/', '/admin/x', '/other/x', '/app']) assert.doesNotMatch(await post(gateway, path), /forged/, path);
         assert.equal(JSON.parse(await post(gateway, '/admin/x'))['remote-user'], 'guest');
         assert.match(await post(gateway, '/accepted'), /forged/);
     });

@@ -7,6 +7,7 @@
 #include "config/file/sites/site_fallback.h"
 #include "config/model/policies/identity_headers.h"
 #include "config/model/services/service_url.h"
+#include "core/codec/http/http_head.h"
 #include "core/codec/json/json_access.h"
 
 struct job {
@@ -122,14 +123,19 @@ static void add_names(json_t *owner, json_t *names)
     json_decref(model.policies);
 }
 
-/* A claim counts for the services of its route, so the fallback route needs it too. That includes a
- * claim that the user wrote. */
-static void share_claims(json_t *route, json_t *target)
+/* Adds the names in the user's own tags. A claim counts for the services of its route, so the
+ * fallback route needs it too, even for a header that add_tag() omits. */
+static void add_claimed(json_t *route, json_t *target, json_t *names)
 {
-    const json_t *tags = target != route ? site_output_member(route, "tags", NULL) : NULL;
-    json_each (tag, tags) {
-        if (str_starts(json_text_str(tag), STR(IDENTITY_HEADERS_CLAIM)))
-            site_output_tag(target, json_string_value(tag));
+    const json_t *tags = site_output_member(route, "tags", NULL);
+    json_each (item, tags) {
+        const char *tag = json_is_string(item) ? json_string_value(item) : "";
+        const struct str name = identity_headers_of_tag(tag, IDENTITY_HEADERS_CLAIM);
+        if (!http_head_is_token(name))
+            continue;
+        json_push(names, json_text_string(name));
+        if (target != route)
+            site_output_tag(target, tag);
     }
 }
 
@@ -137,13 +143,16 @@ static void collect(const struct job *j, json_t *route)
 {
     const json_t *backends = site_output_member(route, "backends", NULL);
     json_t *names = json_array();
+    add_claimed(route, target_of(j, route), names);
     add_names(route, names);
     for (size_t i = 0; i < json_array_size(backends); i++)
         add_names(json_array_get(backends, i), names);
     json_t *trusted = json_array_size(names) > 0 ? exchange(j, route, names) : NULL;
-    for (size_t i = 0; json_object_size(trusted) > 0 && i < json_array_size(names); i++)
-        add_tag(route, IDENTITY_HEADERS_CLAIM, json_text_str(json_array_get(names, i)));
-    share_claims(route, target_of(j, route));
+    for (size_t i = 0; json_object_size(trusted) > 0 && i < json_array_size(names); i++) {
+        const struct str name = json_text_str(json_array_get(names, i));
+        add_tag(route, IDENTITY_HEADERS_CLAIM, name);
+        add_tag(target_of(j, route), IDENTITY_HEADERS_CLAIM, name);
+    }
     json_decref(trusted);
     json_decref(names);
 }
