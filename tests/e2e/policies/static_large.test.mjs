@@ -17,12 +17,14 @@ const get = (name, headers) => gateway.proxy(`/${name}`, { headers });
 const stall = async (name) => (await once(http.get(`${gateway.proxyUrl}/${name}`, { agent: false }).on('error', () => {}), 'response'))[0];
 const snapshots = () => readFileSync(`/proc/${gateway.children('worker')[0].pid}/maps`, 'utf8').match(/dgate-body/g)?.length ?? 0;
 
+async function hasSnapshotAfterBurst(name, content) {
+    for (let i = 0; i < 3; i++) assert.ok((await get(name)).bytes.equals(content));
+    return snapshots() === 1;
+}
+
 async function makePopular(name, content) {
     site.write({ [name]: content });
-    await until('the file has a snapshot', async () => {
-        for (let i = 0; i < 3; i++) assert.ok((await get(name)).bytes.equals(content));
-        return snapshots() === 1;
-    });
+    await until('the file has a snapshot', () => hasSnapshotAfterBurst(name, content));
 }
 
 async function remove(name) {
@@ -104,8 +106,8 @@ test('a snapshot outlasts the default revalidate, until the name leads to anothe
     const [old, fresh] = [randomBytes(200000), randomBytes(200000)];
     site.write({ 'short/old.bin': old, 'short/fresh.bin': fresh });
     symlinkSync('old.bin', site.path('short/e.bin'));
-    // Three requests in 250 ms are too few for a snapshot, unless the file is renewed.
-    await until('the file has a snapshot', async () => (await get('short/e.bin')).bytes.equals(old) && snapshots() === 1, undefined, 100);
+    // The file expires after 250 ms, so in each pause. Three requests are too few for a snapshot, unless the next ones renew it.
+    await until('the file has a snapshot', () => hasSnapshotAfterBurst('short/e.bin', old), undefined, 300);
     symlinkSync('fresh.bin', site.path('short/e.new'));
     renameSync(site.path('short/e.new'), site.path('short/e.bin'));
     await until('the new file is sent', async () => (await get('short/e.bin')).bytes.equals(fresh));
