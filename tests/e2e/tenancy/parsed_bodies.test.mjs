@@ -127,7 +127,7 @@ test('requests that fill the share do not wait for each other', FILLS_HEAP, (t) 
     assert.doesNotMatch(g.log, /modules exceed limits.module_heap_mb/);
 }));
 
-test('clients that leave while they wait or hold room release it', () => withModules({}, async (g, up) => {
+test('clients that leave while they wait or hold room release it', FILLS_HEAP, () => withModules({}, async (g, up) => {
     await up.route('m', WAYS['request().readJson()'][0]);
     await up.route('f', WAYS['fetch()'][0]);
     const abort = new AbortController();
