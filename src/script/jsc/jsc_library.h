@@ -12,6 +12,7 @@ enum jsc_library_need {
     JSC_LIBRARY_REQUIRED, /* no module runs without it */
     JSC_LIBRARY_LIMIT,    /* a limit relies on it, so an upgrade without it is rejected */
     JSC_LIBRARY_OPTIONAL, /* only the full self-test fails without it */
+    JSC_LIBRARY_OLD,      /* works around a bug; libraries without the bug lack it */
 };
 
 enum jsc_library_feature {
@@ -26,7 +27,7 @@ enum jsc_library_feature {
  * and the effect, and may be NULL. */
 bool jsc_library_has(enum jsc_library_feature feature, struct err *e);
 
-/* The same for the REQUIRED features; for those and LIMIT; and for all. */
+/* The same for the REQUIRED features; for those and LIMIT; and for all but OLD. */
 bool jsc_library_runs_modules(struct err *e);
 bool jsc_library_is_complete(struct err *e);
 bool jsc_library_has_all(struct err *e);

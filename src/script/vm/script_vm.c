@@ -16,6 +16,7 @@
 #include "script/jsc/jsc_library.h"
 #include "script/jsc/jsc_private.h"
 #include "script/jsc/mmap.h"
+#include "script/jsc/polling_traps.h"
 #include "script/jsc/process_memory.h"
 #include "script/jsc/wasm_engine.h"
 #include "script/limits/regexp_watch.h"
@@ -61,9 +62,6 @@ void script_vm_prepare_process(void)
     prepared = true;
     /* Without the Gigacage, typed arrays are allocated at their actual size. */
     (void)setenv("GIGACAGE_ENABLED", "0", 1);
-    /* Make compiled loops poll for termination. The default signal does not reach all inlined code,
-     * so such a loop was never terminated. */
-    (void)setenv("JSC_usePollingTraps", "1", 1);
     /* The FTL tier takes most of the compilation time and memory, and code that is running when the
      * watchdog fires is recompiled. Reserve it for long computations, not ordinary request
      * handlers. */
@@ -76,6 +74,7 @@ void script_vm_prepare_process(void)
     /* Without these maps, the profiler blames the wrong function in code that is already optimized. */
     (void)setenv("JSC_alwaysGeneratePCToCodeOriginMap", "1", 0);
     (void)JSConfigureSignalForGC(SIGPWR);
+    polling_traps_prepare_process();
     heap_collector_prepare_process();
     wasm_engine_prepare_process();
     start_jsc_quietly();
