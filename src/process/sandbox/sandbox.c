@@ -2,16 +2,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <sys/syscall.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "core/base/container.h"
 #include "core/base/log.h"
+#include "core/base/syscall_probe.h"
 #include "process/sandbox/file_rules.h"
 #include "process/sandbox/syscall_filter.h"
 
@@ -37,25 +34,6 @@ static const struct layer LAYERS[] = {
     {"seccomp", "make all system calls", syscall_filter_probe, syscall_filter_apply},
 };
 
-/* An inherited filter, such as that of an older systemd unit, may kill the caller of a probe. So a
- * child process tries it. The child sends no SIGCHLD, which keeps other reapers away from it. */
-static bool is_available(const struct layer *layer)
-{
-    if (prctl(PR_GET_SECCOMP) <= 0)
-        return layer->probe();
-    const pid_t pid = (pid_t)syscall(SYS_clone, 0L, 0L, 0L, 0L, 0L);
-    if (pid == 0) {
-        (void)prctl(PR_SET_DUMPABLE, 0L);
-        _exit(layer->probe() ? EXIT_SUCCESS : EXIT_FAILURE);
-    }
-    if (pid < 0)
-        return layer->probe(); /* a full process table must not turn the layer off */
-    int status = -1;
-    while (waitpid(pid, &status, __WALL) < 0 && errno == EINTR) {
-    }
-    return status == 0;
-}
-
 static enum err_code fail_required(const struct layer *layer, struct err *e)
 {
     return err_set(e, ERR_UNAVAILABLE,
@@ -71,11 +49,22 @@ bool sandbox_is_enabled(const struct config *c)
     return c->sandbox.mode != CONFIG_SANDBOX_OFF;
 }
 
+static void warn_without_mincore(void)
+{
+    static bool warned;
+    if (warned || syscall_probe_has_mincore())
+        return;
+    warned = true;
+    log_warn("sandbox", "a system call filter blocks mincore: limits.module_heap_mb also counts "
+                        "a worker's other memory; allow the call, and restart");
+}
+
 enum err_code sandbox_check(const struct config *c, struct err *e)
 {
     static bool warned[ARRAY_LEN(LAYERS)];
+    warn_without_mincore();
     for (size_t i = 0; sandbox_is_enabled(c) && i < ARRAY_LEN(LAYERS); i++) {
-        if (is_available(&LAYERS[i]))
+        if (syscall_probe_passes(LAYERS[i].probe))
             continue;
         if (c->sandbox.mode == CONFIG_SANDBOX_REQUIRE)
             return fail_required(&LAYERS[i], e);
@@ -105,9 +94,10 @@ static enum err_code check_token(const struct config *c, struct err *e)
 
 enum err_code sandbox_enter(const struct config *c, const struct sandbox_profile *p, struct err *e)
 {
+    (void)syscall_probe_has_mincore();
     for (size_t i = 0; sandbox_is_enabled(c) && i < ARRAY_LEN(LAYERS); i++) {
         const struct layer *layer = &LAYERS[i];
-        if (!is_available(layer)) {
+        if (!syscall_probe_passes(layer->probe)) {
             if (c->sandbox.mode == CONFIG_SANDBOX_REQUIRE)
                 return fail_required(layer, e);
         } else if (prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) != 0 || !layer->apply(c, p)) {

@@ -26,7 +26,7 @@ struct sandbox_profile {
 bool sandbox_is_enabled(const struct config *c);
 
 /* Checks that the system has each layer. A missing one is an error for sandbox.mode "require".
- * Otherwise it is logged, once in the life of this process. */
+ * Otherwise it is logged, once in the life of this process. So is a blocked mincore(). */
 enum err_code sandbox_check(const struct config *c, struct err *e)
     __attribute__((warn_unused_result));
 

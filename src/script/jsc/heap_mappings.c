@@ -6,6 +6,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "core/base/syscall_probe.h"
+
 /* Adjacent ranges merge, so a heap of gigabytes has a few dozen. */
 enum { RANGES_MAX = 4096, BATCH_PAGES = 16384 };
 
@@ -100,6 +102,8 @@ static bool count_batch(uintptr_t at, size_t n, size_t *sum)
 
 size_t heap_mappings_resident(void)
 {
+    if (!syscall_probe_has_mincore())
+        return SIZE_MAX;
     const size_t page = page_size();
     size_t pages = 0;
     (void)pthread_mutex_lock(&lock);

@@ -65,6 +65,20 @@ test('the unit names the program and the configuration where they are, and syste
     assert.equal(verify.stderr, '');
 }));
 
+test("the unit allows each system call of the workers' sandbox, and kills for no other", (t) => {
+    const groups = spawnSync('systemd-analyze', ['syscall-filter'], { encoding: 'utf8' });
+    if (groups.error) return t.skip('needs systemd');
+    const members = (group) => groups.stdout.split(new RegExp(`^${group}\n`, 'm'))[1].split('\n\n')[0].match(/(?<=^ +)[@\w-]+$/gm);
+    const expand = (names) => names.flatMap((name) => (name.startsWith('@') ? expand(members(name)) : name));
+    const unit = readFileSync('packaging/dgate.service.in', 'utf8');
+    const listed = (pattern) => expand(unit.match(pattern).flatMap((line) => line.split(' ')));
+    const [allowed, denied] = [listed(/(?<=^SystemCallFilter=)[^~].*/gm), listed(/(?<=^SystemCallFilter=~).*/gm)];
+    const source = readFileSync('src/process/sandbox/syscall_filter.c', 'utf8').replace(/OPTIONAL_CALLS\[\] = [^;]+/, '');
+    const needed = source.match(/(?<=SCMP_SYS\()\w+/g);
+    assert.deepEqual(needed.filter((call) => !allowed.includes(call) || denied.includes(call)), []);
+    assert.match(unit, /^SystemCallErrorNumber=ENOSYS$/m);
+});
+
 test('manual pages and completions have every option that --help shows', OPTIONS, () => withInstalled((root) => {
     for (const [program, page] of [['dgate-server', 'man8/dgate-server.8'], ['dgate-runtime', 'man1/dgate-runtime.1']]) {
         const commands = program === 'dgate-runtime' ? ['init', 'test', 'check', 'run', 'bench'] : [''];

@@ -28,6 +28,14 @@ async function reload(gateway, changes, line) {
     await gateway.logged(line, from);
 }
 
+function killingFilter(t, first, second) {
+    const dir = temporaryDirectory();
+    t.after(() => rmSync(dir, { recursive: true }));
+    const filter = join(dir, 'filter');
+    execFileSync('cc', [`-DFIRST=SYS_${first}`, `-DSECOND=SYS_${second}`, resolve('tests/e2e/shim/old_unit_filter.c'), '-o', filter]);
+    return filter;
+}
+
 test('all threads of workers and the compiler are sandboxed by default, and a reload turns that off', { skip }, () =>
     withGateway({ workers: 1 }, async (gateway) => {
         await serveModule(gateway);
@@ -69,10 +77,7 @@ test('dgate-runtime reads only the directory that the server names', { skip }, (
 });
 
 test('a missing layer gets one warning, even if asking for it kills; "require" rejects it', { skip }, async (t) => {
-    const dir = temporaryDirectory();
-    t.after(() => rmSync(dir, { recursive: true }));
-    const filter = join(dir, 'filter');
-    execFileSync('cc', [resolve('tests/e2e/shim/old_unit_filter.c'), '-o', filter]);
+    const filter = killingFilter(t, 'seccomp', 'landlock_create_ruleset');
     await withGateway({}, async (gateway) => {
         await serveModule(gateway);
         await reload(gateway, { tags: ['new'] }, 'reloaded:');
@@ -86,3 +91,13 @@ test('a missing layer gets one warning, even if asking for it kills; "require" r
         }
     }, { command: [filter, SERVER] });
 });
+
+test("modules and upgrades work where systemd's @system-service kills the callers of other system calls", { skip }, (t) =>
+    withGateway({ workers: 1 }, async (gateway) => {
+        await serveModule(gateway);
+        assert.equal(gateway.log.match(/warn .*blocks mincore/g).length, 1);
+        gateway.child.kill('SIGUSR2');
+        await gateway.logged('upgraded from');
+        assert.equal((await gateway.proxy('/')).text, 'ok');
+        assert.doesNotMatch(gateway.log, /Bad system call|exited unexpectedly/);
+    }, { command: [killingFilter(t, 'mincore', 'pidfd_getfd'), SERVER] }));

@@ -1,7 +1,7 @@
-/* Runs a program as a systemd unit does whose SystemCallFilter= lacks the sandbox's system calls:
- * they kill the caller.
+/* Runs a program as a systemd unit does whose SystemCallFilter= lacks the system calls FIRST and
+ * SECOND: they kill the caller.
  *
- *     cc old_unit_filter.c -o filter && ./filter PROGRAM ARGUMENT...
+ *     cc -DFIRST=SYS_seccomp -DSECOND=SYS_mincore old_unit_filter.c -o filter && ./filter PROGRAM ARGUMENT...
  */
 #include <linux/filter.h>
 #include <linux/seccomp.h>
@@ -14,8 +14,8 @@ int main(int argc, char **argv)
 {
     struct sock_filter filter[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
-        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_seccomp, 1, 0),
-        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_landlock_create_ruleset, 0, 1),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, FIRST, 1, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SECOND, 0, 1),
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_KILL_PROCESS),
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
     };

@@ -11,6 +11,7 @@
 #include "core/base/container.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
+#include "core/base/syscall_probe.h"
 #include "core/codec/json/json_access.h"
 #include "core/io/shm.h"
 #include "state/store/store_files.h"
@@ -140,6 +141,11 @@ enum err_code handover_read(int fd, struct handover *ret, struct err *e)
     return rc;
 }
 
+static bool has_pidfd_getfd(void)
+{
+    return pidfd_getfd(-1, 0, 0) < 0 && errno == EBADF;
+}
+
 /* Duplicates a child's storage lock descriptor. Returns -1 if the child does not hold the lock. */
 static int duplicate_lock(const struct handover_process *p, const char *dir)
 {
@@ -159,7 +165,8 @@ void handover_recover_lock(struct handover *h, const char *dir)
     int fd = -1;
     if (store_files_is_at(h->storage.lock_fd, dir, "lock"))
         return;
-    for (size_t i = 0; fd < 0 && i < h->n; i++)
+    const bool can_duplicate = syscall_probe_passes(has_pidfd_getfd);
+    for (size_t i = 0; can_duplicate && fd < 0 && i < h->n; i++)
         fd = duplicate_lock(&h->v[i], dir);
     if (fd < 0 && access(dir, F_OK) == 0 && store_lock(dir, &fd, &e) != ERR_OK)
         log_error("server", "lost the storage lock: %s", e.msg);
