@@ -110,6 +110,7 @@ function bundlePackage(name) {
         format: 'cjs',
         platform: 'browser',
         target: TARGET,
+        preserveSymlinks: true, // the output has the paths of the files, and node_modules may be a link
         metafile: true,
         write: false,
     });
