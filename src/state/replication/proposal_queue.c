@@ -610,13 +610,13 @@ void proposal_queue_on_changed(struct proposal_queue *o)
 struct proposal_queue *proposal_queue_create(struct loop *loop, struct store *store,
                                              struct shared_log *log, uint32_t timeout_ms)
 {
-    struct proposal_queue *o = mem_alloc(sizeof(*o));
-    *o = (struct proposal_queue){.loop = loop,
-                                 .store = store,
-                                 .log = log,
-                                 .timeout_ms = timeout_ms,
-                                 .notify.run = on_notify,
-                                 .send.run = on_send};
+    struct proposal_queue *o = mem_calloc(1, sizeof(*o)); /* too large for a literal on the stack */
+    o->loop = loop;
+    o->store = store;
+    o->log = log;
+    o->timeout_ms = timeout_ms;
+    o->notify.run = on_notify;
+    o->send.run = on_send;
     ilist_init(&o->waiting);
     ilist_init(&o->sent);
     ilist_init(&o->completed);
