@@ -19,6 +19,7 @@ from aioquic.tls import CipherSuite
 
 DATA, HEADERS, SETTINGS, GOAWAY = 0, 1, 4, 7
 CONTROL_STREAM = 2
+RESET_STREAM = 4
 LINE_MAX = 1 << 26
 connections = {}
 tickets = {}
@@ -203,7 +204,9 @@ class Connection(asyncio.DatagramProtocol):
         self.quic._streams[stream].sender._pending.subtract(0, 1)
 
     def quic_frame(self, stream, kind, numbers):
-        self.quic._get_or_create_stream_for_send(stream)
+        sender = self.quic._get_or_create_stream_for_send(stream).sender
+        if kind == RESET_STREAM:
+            sender.highest_offset = numbers[1]  # aioquic's own reset must repeat this final size
         self.quic.extra += ((kind, stream, *numbers),)
 
     def reset(self, stream, code):
