@@ -10,6 +10,11 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#ifndef FIRST /* for the linter */
+#define FIRST SYS_seccomp
+#define SECOND SYS_mincore
+#endif
+
 int main(int argc, char **argv)
 {
     struct sock_filter filter[] = {
