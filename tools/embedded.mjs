@@ -1,5 +1,5 @@
 // Lists the npm packages embedded in the programs, from esbuild's metafiles.
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** @param {string} metafiles the folder of esbuild's lists @returns {{ folder: string, name: string, version: string, license: string }[]} */
@@ -9,7 +9,7 @@ export function embeddedPackages(metafiles) {
         for (const input of Object.keys(JSON.parse(readFileSync(join(metafiles, file), 'utf8')).inputs)) {
             const found = /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(input);
             if (found !== null)
-                folders.add(found[0]);
+                folders.add(realpathSync(found[0])); // node_modules may be a link
         }
     if (folders.size === 0)
         throw new Error(`no metafile under ${metafiles} names a package`);
