@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #ifndef FIRST /* for the linter */
-#define FIRST SYS_seccomp
-#define SECOND SYS_mincore
+#    define FIRST  SYS_seccomp
+#    define SECOND SYS_mincore
 #endif
 
 int main(int argc, char **argv)
