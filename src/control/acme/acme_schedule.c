@@ -128,6 +128,10 @@ void acme_schedule_add_times(json_t *certificate, const json_t *before,
     int64_t renew_ms = facts->not_before_ms + (facts->not_after_ms - facts->not_before_ms) / 3 * 2;
     if (renew_ms <= now_ms + MS_PER_MINUTE) /* a wrong clock, or a backdated certificate */
         renew_ms = now_ms + (facts->not_after_ms - now_ms) / 2;
+    /* ARI entries identify a certificate by this time, but two may have the same validity. */
+    const int64_t replaced_ms = json_get_int(before, "renewAt");
+    if (renew_ms <= replaced_ms && replaced_ms - renew_ms < MS_PER_S)
+        renew_ms = replaced_ms + 1;
     json_put_int(certificate, "renewAt", renew_ms);
     json_put_int(certificate, "issuedAt", now_ms);
     json_put_int(certificate, "early", is_early ? json_get_int(before, "early") + 1 : 0);
