@@ -54,7 +54,7 @@ test('a caller sees only the namespaces that it may read', () => withTeams({}, {
     const record = async ([key, names]) => {
         const [who, ns] = key.split(' ');
         for (const { callFrame, positionTicks } of (await teams.ok(who, 'POST', `profile?seconds=1&namespace=${ns}`)).data.nodes)
-            if (callFrame.functionName.startsWith('work_') && positionTicks.some(({ line }) => line === 5)) names.add(callFrame.url);
+            if (callFrame.functionName.startsWith('work_') && positionTicks?.some(({ line }) => line === 5)) names.add(callFrame.url);
     };
     let count = 0;
     await underLoad(() => teams.gateway.proxy('/', { headers: { Host: `${'ab'[count++ % 2]}.example` } }), async () => {
