@@ -157,6 +157,18 @@ void script_job_load(struct script_run *r, void (*load)(void *user))
     j->load = load;
 }
 
+bool script_job_awaits_first_turn(const struct script_run *r)
+{
+    if (r->has_entered)
+        return false;
+    ilist_for_each (n, &r->pending) {
+        const struct script_job *j = container_of(n, struct script_job, pending.node);
+        if (j->pending.kind != &kind || (j->item.run != run_call && j->item.run != run_load))
+            return false;
+    }
+    return true;
+}
+
 static void run_turn(struct script_queue_item *item, uint64_t waited_ns)
 {
     (void)waited_ns;

@@ -35,6 +35,9 @@ void script_job_settle(struct script_run *r, double ticket, enum script_run_sett
 /* Queues load(r->user), which runs the top-level code of a program. */
 void script_job_load(struct script_run *r, void (*load)(void *user));
 
+/* Returns true if the run waits for nothing but the queue, and has not begun its call. */
+bool script_job_awaits_first_turn(const struct script_run *r);
+
 /* Queues turn(r, ticket), for an operation that produces its value only when it may run. */
 void script_job_turn(struct script_run *r, double ticket,
                      void (*turn)(struct script_run *r, double ticket));

@@ -620,7 +620,7 @@ void script_run_abandon(struct script_run *r)
 
 void script_run_stop_if_waiting(struct script_run *r)
 {
-    if (!ilist_empty(&r->pending) && !r->is_dropped)
+    if (!ilist_empty(&r->pending) && !r->is_dropped && !script_job_awaits_first_turn(r))
         stop(r, SCRIPT_HEAP);
 }
 

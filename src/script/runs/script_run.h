@@ -165,7 +165,7 @@ void script_run_limit_exceeded(struct script_run *r, enum script_limit limit);
  * instance is being destroyed. The caller must report the call. */
 void script_run_abandon(struct script_run *r);
 
-/* Fails the run with SCRIPT_HEAP if it has pending operations, which could resume it. The caller
+/* Fails the run with SCRIPT_HEAP if it has begun, and pending operations could resume it. The caller
  * must report the call. */
 void script_run_stop_if_waiting(struct script_run *r);
 

@@ -272,6 +272,18 @@ for (const [name, body] of GREEDY) {
     });
 }
 
+test('memory: queued calls survive while their namespace outgrows the release of an old VM', { skip: SANITIZED && 'ASan changes how memory is used' }, async () => {
+    await withGateway({ workers: 1, limits: { ...LIMITS, module_heap_mb: HEAP_MB, module_cpu_ms: 60000, hang_cpu_ms: 120000 } }, async (g) => {
+        const slowToRelease = await greedy(g, 'for (;;) keep.push(new ArrayBuffer(64));');
+        const sudden = await route(g, handler('const a = [new Uint8Array(3e8).fill(1)]; for (;;) a.push(new Uint8Array(1e6).fill(1));'));
+        await g.module('fine', handler('for (const end = Date.now() + 10; Date.now() < end;); ctx.response().send("fine");')); // so that a call is always queued
+        await withOthers(g, async () => {
+            for (const path of [slowToRelease, sudden, slowToRelease, sudden])
+                assert.ok((await g.proxy(path, { timeout: 60000 })).status >= 500);
+        });
+    });
+});
+
 test('memory: what runs in the old VM may end, for a while', async () => {
     await withGateway({ workers: 1, limits: { ...LIMITS, module_heap_mb: HEAP_MB, module_cpu_ms: 60000, hang_cpu_ms: 120000, module_wall_ms: 60000 } }, async (g) => {
         await setUp(g);
