@@ -46,7 +46,7 @@ test('so does a loop through an authentication module', async () => {
     }`, { moduleType: 'javascript' });
     await gateway.put('route', { name: 'guarded', paths: ['/guarded'], modules: ['app'], policies: { auth: { module: { name: 'guard' } } } });
     assert.equal((await gateway.proxy('/guarded')).json.code, 'auth_module_failed');
-    assert.match(gateway.log, /the check got 508/);
+    await gateway.logged(/the check got 508/);
 });
 
 test('a module may call its own route 15 deep, and other routes', async () => {

@@ -159,5 +159,5 @@ test('the CPU limit ends an endless pipeline, and others still work', async () =
         assert.match(await textOf(name).catch(() => 'aborted'), /aborted|"error"/, name);
         assert.equal(await textOf('teed'), 'AB');
     }
-    assert.match(gateway.log, /CPU/);
+    await gateway.logged(/CPU/);
 });

@@ -78,5 +78,5 @@ test('a failed start is retried after a pause that doubles', () => withGateway({
     }, 60000);
     assert.deepEqual([...codes], ['module_cpu_limit', 'module_load_failed']);
     assert.ok(starts[1] - starts[0] >= 1000 && starts[2] - starts[1] >= 2000, String(starts));
-    assert.match(gateway.log, /400 ms of CPU time \(limit startup\)/);
+    await gateway.logged(/400 ms of CPU time \(limit startup\)/);
 }));

@@ -115,7 +115,7 @@ test('a token in the query is masked in logs and spans, and is part of the cache
         await gateway.proxy(`/unrouted?t=${read}&last`, { headers: { Referer: `https://app.example/?t=${read}` } });
         await gateway.logged('/unrouted?t=***&last');
         await until('the spans arrive', () => exported.includes('/unrouted'));
-        assert.match(gateway.log, /\/app\?access_token=\*\*\*/);
+        await gateway.logged(/\/app\?access_token=\*\*\*/);
         for (const secret of [read.split('.')[2], write.split('.')[2], 'opaque-secret'])
             assert.ok(!gateway.log.includes(secret) && !exported.includes(secret), secret);
     })));

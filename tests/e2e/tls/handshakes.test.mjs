@@ -135,7 +135,7 @@ test('failed handshakes are counted by reason, and logged at a limited rate', as
             await counted(reason, 1);
         }
         await gateway.logged(/info .*TLS handshake with 127.0.0.1 failed: .*\(timeout,/);
-        assert.match(gateway.log, /unable to get local issuer certificate \(client_certificate_invalid, SNI m.test\)/);
+        await gateway.logged(/unable to get local issuer certificate \(client_certificate_invalid, SNI m.test\)/);
         assert.equal(gateway.log.match(/\(no_certificate, SNI unknown.test\)/g).length, 1);
         assert.doesNotMatch(gateway.log, /\(closed,/);
     });
