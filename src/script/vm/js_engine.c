@@ -10,6 +10,7 @@
 #include "core/base/time_units.h"
 #include "script/jsc/jsc_private.h"
 #include "script/jsc/mmap.h"
+#include "script/jsc/process_memory.h"
 #include "script/programs/script_program.h"
 #include "script/runs/script_run.h"
 #include "script/vm/realm.h"
@@ -21,6 +22,7 @@ enum {
     RECLAIM_CHECK_MS = 100,
     RETRY_MS = 20,         /* retry interval while an older instance is being released */
     MEMORY_CHECK_MS = 100, /* interval of memory checks while modules run */
+    SIZE_SAMPLE_MS = 10,   /* JavaScript time between two readings of the process's size */
     FAILED_RECYCLES_MAX = 10,
 };
 
@@ -359,6 +361,7 @@ static bool old_grows(const struct script_vm *vm)
 static void on_memory_check(struct timeout *t)
 {
     struct script_vm *vm = container_of(t, struct script_vm, memory_check);
+    vm->checked_bytes = process_memory_anonymous();
     if (old_grows(vm)) {
         schedule_end_old(vm);
     } else if (script_vm_exceeds_heap(vm)) {
@@ -373,6 +376,18 @@ static void on_memory_check(struct timeout *t)
 void js_engine_schedule_memory_check(struct script_vm *vm)
 {
     timeout_set(&vm->memory_check, MEMORY_CHECK_MS);
+}
+
+/* Modules can allocate 1 GB per second, so a timer alone would let them pass each threshold by
+ * 100 MB. The size of the process is much cheaper to read than that of the heap. */
+void js_engine_charge(struct script_vm *vm, uint64_t took_ns)
+{
+    vm->unsampled_ns += took_ns;
+    if (vm->unsampled_ns < SIZE_SAMPLE_MS * NS_PER_MS)
+        return;
+    vm->unsampled_ns = 0;
+    if (process_memory_anonymous() > vm->checked_bytes + (vm->limits.heap_bytes / 16))
+        timeout_set(&vm->memory_check, 0);
 }
 
 void js_engine_program_removed(struct js_engine *e)

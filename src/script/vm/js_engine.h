@@ -46,6 +46,10 @@ void js_engine_reclaim_memory(struct script_vm *vm);
 /* Schedules a memory check. Call it when JavaScript runs. */
 void js_engine_schedule_memory_check(struct script_vm *vm);
 
+/* Accounts for a run of JavaScript. The next memory check is due at once if the process has grown
+ * by a sixteenth of the limit since the last one. */
+void js_engine_charge(struct script_vm *vm, uint64_t took_ns);
+
 /* Reports that a program left e. An old instance without programs is destroyed. */
 void js_engine_program_removed(struct js_engine *e);
 

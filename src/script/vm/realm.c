@@ -174,6 +174,7 @@ void realm_charge(struct realm *r, uint64_t began_ns, uint64_t ended_ns)
 {
     script_queue_charge(&r->vm->queue, &r->share, began_ns, ended_ns);
     leak_guard_charge(r, ended_ns - began_ns);
+    js_engine_charge(r->vm, ended_ns - began_ns);
 }
 
 void realm_destroy(struct realm *r)

@@ -106,6 +106,8 @@ struct script_vm {
     struct timeout reclaim;   /* polls memory until the old instance's should have returned */
     uint32_t reclaim_checks;  /* remaining polls */
     uint32_t failed_recycles; /* consecutive recycles that left the process too large */
+    size_t checked_bytes;     /* the process's size at the last memory check */
+    uint64_t unsampled_ns;    /* JavaScript time since that size was last compared */
     size_t retired_bytes;     /* allowance for the old instance's memory, until reclaim ends */
     pthread_t releaser;
     _Atomic bool has_released;

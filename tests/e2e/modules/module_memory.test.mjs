@@ -131,6 +131,9 @@ test('one after the other, each is stopped as early as the first', { skip: SANIT
             const answer = await g.proxy('/grows');
             assert.equal(answer.status, 503);
             assert.equal(JSON.parse(answer.text).limit, 'heap');
+            // Twice the limit, and what the module adds before each of two checks. That must not depend on its speed.
+            const peak = status(pid, 'VmHWM') - status(pid, 'RssFile');
+            if (i === 0) assert.ok(peak < 3.5 * 64 * MB, `${peak / MB} MB`);
         }
         // 12 x 64 MB, were it to add up, and as much again in between two looks at the memory each time.
         assert.ok(status(pid, 'VmHWM') < 1000 * MB, `${status(pid, 'VmHWM') / MB} MB`);
