@@ -54,8 +54,7 @@ void leak_guard_charge(struct realm *r, uint64_t took_ns)
     g->faults = (uint64_t)usage.ru_minflt;
 }
 
-/* The most that counts for one run, so that a single greedy request harms no other one. */
-static size_t late_max(const struct script_vm *vm)
+size_t leak_guard_late_max(const struct script_vm *vm)
 {
     return vm->limits.heap_bytes / 16;
 }
@@ -64,14 +63,14 @@ void leak_guard_charge_late(struct script_run *r, size_t process_bytes)
 {
     const size_t now = process_memory_anonymous();
     const size_t bytes =
-        smaller(now - smaller(now, process_bytes), late_max(r->vm) - r->late_bytes);
+        smaller(now - smaller(now, process_bytes), leak_guard_late_max(r->vm) - r->late_bytes);
     r->late_bytes += bytes;
     r->program->realm->late_bytes += bytes;
 }
 
 bool leak_guard_still_leaks(const struct realm *r)
 {
-    return r->late_bytes > 2 * late_max(r->vm);
+    return r->late_bytes > 2 * leak_guard_late_max(r->vm);
 }
 
 /* A young collection costs as much as survives it, so it is cheap for a run that only makes

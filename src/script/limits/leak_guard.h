@@ -41,6 +41,10 @@ void leak_guard_finish(struct script_vm *vm);
 /* Accounts for a run of JavaScript in that realm. */
 void leak_guard_charge(struct realm *r, uint64_t took_ns);
 
+/* Returns the most that counts for one run in an old instance, so that a single greedy request
+ * harms no other one. */
+size_t leak_guard_late_max(const struct script_vm *vm);
+
 /* Accounts for a VM entry of r in an old instance. process_bytes is the size of the process when
  * the entry began. */
 void leak_guard_charge_late(struct script_run *r, size_t process_bytes);

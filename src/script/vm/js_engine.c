@@ -246,6 +246,13 @@ static void recycle(struct script_vm *vm)
         end_old(vm);
 }
 
+/* An old instance may finish its work, but must not keep growing. */
+static bool old_grows(const struct script_vm *vm)
+{
+    return vm->old != NULL &&
+           script_vm_growth(vm) > vm->retired_bytes + (vm->limits.heap_bytes / 2);
+}
+
 /* Calls that were queued before a recycle are innocent, unless their realm still leaks. The old
  * instance waits for them, but briefly. */
 static bool awaits_queue(struct script_vm *vm)
@@ -261,9 +268,10 @@ static bool awaits_queue(struct script_vm *vm)
     return is_queued && vm->old->queue_waits++ < WAIT_MS / RETRY_MS;
 }
 
-/* Stops those of one realm; NULL: of all. Stopping one run can free other runs and programs, so the
- * runs are collected first. */
-static void stop_waiting_runs(const struct js_engine *e, const struct realm *realm)
+/* Stops those of one realm (NULL: of all) that have added at least late_bytes to an old instance.
+ * Stopping one run can free other runs and programs, so the runs are collected first. */
+static void stop_waiting_runs(const struct js_engine *e, const struct realm *realm,
+                              size_t late_bytes)
 {
     struct ilist runs;
     struct ilist_node *n = NULL;
@@ -277,7 +285,7 @@ static void stop_waiting_runs(const struct js_engine *e, const struct realm *rea
     while ((n = ilist_pop(&runs)) != NULL) {
         struct script_run *r = container_of(n, struct script_run, node);
         ilist_push(&r->program->runs, n);
-        if (realm == NULL || r->program->realm == realm)
+        if ((realm == NULL || r->program->realm == realm) && r->late_bytes >= late_bytes)
             script_run_stop_if_waiting(r);
     }
 }
@@ -287,13 +295,17 @@ static void stop_waiting_runs(const struct js_engine *e, const struct realm *rea
 static void limit_growth_while_waiting(struct script_vm *vm)
 {
     enum { CENSUS_INTERVAL_MS = 250 };
+    if (old_grows(vm)) { /* it stays for the queued calls, not for those that make it grow */
+        stop_waiting_runs(vm->old, NULL, leak_guard_late_max(vm));
+        script_run_report(vm);
+    }
     if (!script_vm_has_grown_by(vm, script_vm_budget(vm) + vm->retired_bytes + (RESERVE / 4)))
         return;
-    stop_waiting_runs(vm->old, NULL);
+    stop_waiting_runs(vm->old, NULL, 0);
     if (vm->current != NULL && now_mono_ns() / NS_PER_MS >= vm->next_census_ms) {
         const struct realm *cause = leak_guard_find_cause(vm);
         if (cause != NULL)
-            stop_waiting_runs(vm->current, cause);
+            stop_waiting_runs(vm->current, cause, 0);
         if (vm->current->realms.count > 1)
             vm->next_census_ms = (now_mono_ns() / NS_PER_MS) + CENSUS_INTERVAL_MS;
     }
@@ -349,13 +361,6 @@ void js_engine_reclaim_memory(struct script_vm *vm)
         js_engine_schedule_recycle(vm);
     else
         heap_collector_check(vm);
-}
-
-/* An old instance may finish its work, but must not keep growing. */
-static bool old_grows(const struct script_vm *vm)
-{
-    return vm->old != NULL &&
-           script_vm_growth(vm) > vm->retired_bytes + (vm->limits.heap_bytes / 2);
 }
 
 static void on_memory_check(struct timeout *t)
