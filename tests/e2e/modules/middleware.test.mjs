@@ -291,6 +291,16 @@ test('a request has one log line and one trace', async () => {
     assert.deepEqual(steps.map((s) => s.type).filter((type) => type !== 'gateway'), ['route', 'module', 'module', 'module', 'upstream', 'module', 'module', 'response']);
 });
 
+test('a trace keeps the code of a rejection that middleware has replaced', async () => {
+    const { gateway } = bench;
+    const replaces = middleware('await (await next()).text(); await new Promise((done) => setTimeout(done, 1)); return new Response("mine");');
+    const path = await bench.route([replaces, 'export function requestModifier(ctx) { return ctx.reject(403, "no_entry", "go away"); }']);
+    const { id } = (await gateway.admin('POST', '/api/v1/traces', { route: path.slice(1), count: 1 })).json.data;
+    assert.equal((await get(`${path}/`)).text, 'mine');
+    const { steps } = await until('the trace has the request', async () => (await gateway.admin('GET', `/api/v1/traces/${id}`)).json.data.requests[0]);
+    assert.deepEqual(steps.filter((s) => s.outcome === 'rejected').map((s) => s.code), ['no_entry']);
+});
+
 test('a canary that fails behind middleware is rolled back', async () => {
     const stable = middleware('return next(request); /* stable */');
     const path = await bench.route([middleware('await next(); return new Response("hidden");'), stable]);
