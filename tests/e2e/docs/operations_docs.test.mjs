@@ -28,8 +28,9 @@ for (const { page, section } of TRANSCRIPTS)
                 writeFileSync(join(gateway.dir, name), text.replace(':8888', `:${gateway.testPort}`));
             const env = { HOME: gateway.dir, DGATE_ADMIN_API: gateway.adminUrl, PATH: `${BIN}:${process.env.PATH}` };
             const unused = `http://127.0.0.1:${await freePort()}`;
-            const rewrite = (command) => command.replace('http://127.0.0.1:8080', gateway.proxyUrl)
-                .replace('http://127.0.0.1:9080', gateway.adminUrl).replace('http://127.0.0.1:3999', unused);
+            // One pass over whole ports: a second one would find 3999 in an admin port such as 39991.
+            const urls = { 8080: gateway.proxyUrl, 9080: gateway.adminUrl, 3999: unused };
+            const rewrite = (command) => command.replace(/http:\/\/127\.0\.0\.1:(\d+)/g, (url, port) => urls[port] ?? url);
             const restore = (printed) => printed.replaceAll(unused, 'http://127.0.0.1:3999');
             await follow(page, { section, cwd: gateway.dir, env, rewrite, restore });
         } catch (error) {
