@@ -135,7 +135,7 @@ test('one after the other, each is stopped as early as the first', { skip: SANIT
             const peak = status(pid, 'VmHWM') - status(pid, 'RssFile');
             if (i === 0) assert.ok(peak < 3.5 * 64 * MB, `${peak / MB} MB`);
         }
-        // 12 x 64 MB, were it to add up, and as much again in between two looks at the memory each time.
+        // Twelve peaks of twice the limit would exceed this bound if they added up.
         assert.ok(status(pid, 'VmHWM') < 1000 * MB, `${status(pid, 'VmHWM') / MB} MB`);
         await until('the memory is back', () => status(pid, 'VmRSS') < 100 * MB);
         assert.equal(g.children('worker')[0].pid, pid);

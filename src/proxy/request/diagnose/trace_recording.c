@@ -147,7 +147,7 @@ static struct trace_recording_step *insert(struct trace_recording *t,
     }
     *copy = *step;
     copy->name = keep(t, step->name);
-    copy->code = keep(t, step->code); /* that of an inner request outlives its arena */
+    copy->code = keep(t, step->code); /* the trace outlives an inner request's arena */
     copy->detail = keep(t, step->detail);
     copy->end_ns = now_mono_ns();
     place(t, copy);
