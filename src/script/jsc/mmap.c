@@ -18,6 +18,7 @@
 
 static _Atomic(size_t) resident_max; /* resident bytes; 0: no limit */
 static _Atomic(size_t) allowance;
+static _Atomic(size_t) table_bytes; /* taken from TABLE_RESERVE */
 static _Atomic(uint64_t) denials;
 static atomic_bool was_denied;
 static void *ballast; /* NULL: not held */
@@ -25,16 +26,34 @@ static void *ballast; /* NULL: not held */
 /* Space for the stacks of several threads, but not for a new arena of malloc(). */
 static const size_t BALLAST = (size_t)48 << 20;
 
-void mmap_limit(size_t budget)
+/* The last part of the budget. JavaScriptCore aborts if one of its own tables cannot grow, such as
+ * the list of all array buffers. */
+static const size_t TABLE_RESERVE = (size_t)128 << 20;
+
+void mmap_limit(size_t base, size_t budget)
 {
     heap_ledger_limit(2 * budget);
+    table_bytes = 0;
     if (PROCESS_MEMORY_LIMITABLE)
-        resident_max = heap_memory_bytes() + budget;
+        resident_max = base + budget;
 }
 
 void mmap_set_allowance(size_t bytes)
 {
     allowance = bytes;
+}
+
+/* Returns true if size more bytes fit into the budget without its reserve, plus extra. */
+static bool fits(size_t size, size_t extra)
+{
+    const size_t all = resident_max;
+    const size_t max = (all < TABLE_RESERVE ? all : all - TABLE_RESERVE) + allowance + extra;
+    return all == 0 || (size <= max && !heap_memory_exceeds(max - size));
+}
+
+bool mmap_is_in_reserve(void)
+{
+    return !fits(0, 0);
 }
 
 uint64_t mmap_denials(void)
@@ -77,7 +96,8 @@ bool mmap_drop_ballast_if_denied(void)
  * size. */
 static const size_t CHUNK = (size_t)32 << 20;
 static const size_t CHECKED_SIZE_MIN = (size_t)1 << 20;
-static const size_t SMALL_RESERVE = (size_t)128 << 20;
+/* More than one run adds in small objects before the watchdog terminates it. */
+static const size_t SMALL_RESERVE = (size_t)512 << 20;
 
 /* No other code that calls this mmap() uses these flags. */
 static bool is_jsc(int flags)
@@ -90,11 +110,20 @@ static bool is_jsc_heap(int protection, int flags)
     return is_jsc(flags) && protection == (PROT_READ | PROT_WRITE);
 }
 
+/* A table looks like any other large object, so only its size tells. Small objects do not use up
+ * the reserve of tables, because they are what makes tables grow. */
 static bool is_within_limit(size_t size)
 {
-    const size_t all = resident_max;
-    const size_t max = size == CHUNK || all < SMALL_RESERVE ? all : all - SMALL_RESERVE;
-    return all == 0 || (size <= max + allowance && !heap_memory_exceeds(max + allowance - size));
+    if (size == CHUNK)
+        return fits(size, SMALL_RESERVE);
+    if (fits(size, 0)) {
+        table_bytes = 0;
+        return true;
+    }
+    if (size > TABLE_RESERVE / 2 || table_bytes + size > TABLE_RESERVE)
+        return false;
+    table_bytes += size;
+    return true;
 }
 
 /* NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name): libc's are reserved */

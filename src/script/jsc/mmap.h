@@ -6,11 +6,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Limits further growth of heap_memory_bytes() to budget bytes. Beyond that, JavaScriptCore's
+/* Limits heap_memory_bytes() to base plus budget bytes. Beyond that, JavaScriptCore's
  * allocations of 1 MiB or more fail, which it turns into a RangeError. The rest of the process is
- * not limited. Small objects, which JavaScriptCore cannot do without, have a reserve that large
- * ones cannot use. Has no effect under AddressSanitizer. Also sets heap_ledger_limit(). */
-void mmap_limit(size_t budget);
+ * not limited. JavaScriptCore cannot do without its tables and small objects, so they have
+ * reserves. Has no effect under AddressSanitizer. Also sets heap_ledger_limit(). */
+void mmap_limit(size_t base, size_t budget);
+
+/* Returns true if only those reserves are left. They last for one run. */
+bool mmap_is_in_reserve(void);
 
 /* Sets how many bytes are allowed in addition to that budget. */
 void mmap_set_allowance(size_t bytes);

@@ -70,7 +70,7 @@ void leak_guard_charge_late(struct script_run *r, size_t process_bytes)
 
 bool leak_guard_still_leaks(const struct realm *r)
 {
-    return r->late_bytes > 2 * leak_guard_late_max(r->vm);
+    return r->late_bytes >= 2 * leak_guard_late_max(r->vm);
 }
 
 /* A young collection costs as much as survives it, so it is cheap for a run that only makes

@@ -47,6 +47,13 @@ void script_queue_add(struct script_queue *q, struct script_share *s,
     loop_schedule(q->loop, &q->task);
 }
 
+void script_queue_hold(struct script_queue *q, bool is_held)
+{
+    if (q->is_held && !is_held)
+        loop_schedule(q->loop, &q->task);
+    q->is_held = is_held;
+}
+
 void script_queue_remove(struct script_queue_item *item)
 {
     if (item->share == NULL)
@@ -196,7 +203,7 @@ static void on_task(struct loop_task *t)
     if (q->pause_until_ns != 0)
         check_pause(q, now);
     struct script_share *s = NULL;
-    while ((s = next_share(q)) != NULL) {
+    while (!q->is_held && (s = next_share(q)) != NULL) {
         struct script_queue_item *item = next_item(q, s);
         const uint64_t began = now;
         q->floor_ns = s->used_ns > q->floor_ns ? s->used_ns : q->floor_ns;

@@ -53,6 +53,7 @@ struct script_queue {
      * duration of them is excused while items wait in line. */
     uint64_t excused_max_ns;
     bool has_overrun;        /* the running item has exceeded its CPU limit; set by the owner */
+    bool is_held;            /* see script_queue_hold() */
     uint64_t floor_ns;       /* used_ns of the share that ran last; idle shares save no credit */
     uint64_t contended_ms;   /* when requests last alternated between namespaces; 0: never */
     uint64_t pause_until_ns; /* latest end of the pause after a long run; 0: no pause */
@@ -81,13 +82,16 @@ static inline bool script_queue_is_slow(const struct script_queue *q, const stru
 static inline bool script_queue_must_wait(const struct script_queue *q,
                                           const struct script_share *s)
 {
-    return s->count > 0 || script_queue_is_slow(q, s) ||
+    return s->count > 0 || q->is_held || script_queue_is_slow(q, s) ||
            (s->turn_ns > SCRIPT_QUEUE_QUANTUM_NS && s->turn == loop_turns(q->loop));
 }
 
 /* Queues an item whose run member is set. It is removed before run is called. */
 void script_queue_add(struct script_queue *q, struct script_share *s,
                       struct script_queue_item *item);
+
+/* While the queue is held, all work waits. */
+void script_queue_hold(struct script_queue *q, bool is_held);
 
 /* No effect if the item is not queued. */
 void script_queue_remove(struct script_queue_item *item);

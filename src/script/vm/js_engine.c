@@ -30,6 +30,15 @@ enum {
  * JavaScript engine between checks, and the memory of connections. */
 static const size_t RESERVE = (size_t)512 << 20;
 
+/* The memory of earlier instances does not count, up to one budget. Otherwise each in a series of
+ * quick recycles would raise the limit. */
+static void set_hard_limit(const struct script_vm *vm)
+{
+    const size_t budget = vm->limits.heap_bytes + RESERVE;
+    const size_t growth = script_vm_growth(vm);
+    mmap_limit(vm->base_bytes + (growth < budget ? growth : budget), budget);
+}
+
 static struct js_engine *create(struct script_vm *vm)
 {
     struct js_engine *e = mem_alloc(sizeof(*e));
@@ -38,7 +47,7 @@ static struct js_engine *create(struct script_vm *vm)
     ilist_init(&e->retired);
     ilist_init(&e->programs);
     js_shards_init(&e->shards, vm);
-    mmap_limit(vm->limits.heap_bytes + RESERVE);
+    set_hard_limit(vm);
     mmap_hold_ballast();
     return e;
 }
@@ -129,6 +138,7 @@ static void release_in_thread(struct js_engine *e)
     (void)sigdelset(&all, SIGPWR);
     (void)pthread_sigmask(SIG_SETMASK, &all, &before);
     vm->has_released = false;
+    vm->release_began_ms = now_mono_ns() / NS_PER_MS;
     vm->releasing = pthread_create(&vm->releaser, NULL, release, e) == 0;
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (!vm->releasing)
@@ -236,7 +246,7 @@ static void recycle(struct script_vm *vm)
     vm->old = vm->current;
     vm->current = NULL;
     heap_collector_reset(vm);
-    mmap_limit(vm->limits.heap_bytes + RESERVE); /* the old instance may still grow a little */
+    set_hard_limit(vm); /* the old instance may still grow a little */
     log_warn("script",
              "modules exceed limits.module_heap_mb: reloading them in a new JavaScript engine");
     if (vm->host.recycled != NULL)
@@ -312,6 +322,19 @@ static void limit_growth_while_waiting(struct script_vm *vm)
     script_run_report(vm);
 }
 
+/* At the hard limit, a few more runs would abort the process, so they wait for the memory of a
+ * release. A very slow release is worse than that risk. */
+static void hold_queue_if_full(struct script_vm *vm)
+{
+    enum { HOLD_MS = 5000 };
+    const bool must_hold = js_engine_is_releasing(vm) &&
+                           now_mono_ns() / NS_PER_MS < vm->release_began_ms + HOLD_MS &&
+                           mmap_is_in_reserve();
+    script_queue_hold(&vm->queue, must_hold);
+    if (must_hold)
+        timeout_set(&vm->retry, RETRY_MS);
+}
+
 static void on_recycle_task(struct loop_task *t)
 {
     struct script_vm *vm = container_of(t, struct script_vm, recycle_task);
@@ -320,14 +343,15 @@ static void on_recycle_task(struct loop_task *t)
         (js_engine_is_releasing(vm) || awaits_queue(vm))) {
         timeout_set(&vm->retry, RETRY_MS);
         limit_growth_while_waiting(vm);
-        return;
+    } else {
+        if (vm->recycle_requested && vm->current != NULL && !leak_guard_release(vm))
+            recycle(vm);
+        else if (old_is_done)
+            end_old(vm);
+        vm->recycle_requested = false;
+        vm->end_old = false;
     }
-    if (vm->recycle_requested && vm->current != NULL && !leak_guard_release(vm))
-        recycle(vm);
-    else if (old_is_done)
-        end_old(vm);
-    vm->recycle_requested = false;
-    vm->end_old = false;
+    hold_queue_if_full(vm);
 }
 
 void js_engine_schedule_recycle(struct script_vm *vm)

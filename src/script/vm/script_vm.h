@@ -110,6 +110,7 @@ struct script_vm {
     uint64_t unsampled_ns;    /* JavaScript time since that size was last compared */
     size_t retired_bytes;     /* allowance for the old instance's memory, until reclaim ends */
     pthread_t releaser;
+    uint64_t release_began_ms;
     _Atomic bool has_released;
     bool releasing; /* releaser must be joined */
 };

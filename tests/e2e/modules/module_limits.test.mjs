@@ -284,6 +284,24 @@ test('memory: queued calls survive while their namespace outgrows the release of
     });
 });
 
+// The engine aborts if it gets no memory for a small object, or for its list of array buffers.
+for (const [name, clients, body] of [
+    ['eight calls at once that keep objects', 8, 'for (;;) keep.push({ a: keep.length });'],
+    ['eight calls at once that keep small buffers', 8, 'for (;;) keep.push(new ArrayBuffer(64));'],
+    ['small buffers at the hard limit', 1, 'keep.push(new Uint8Array(4.6e8).fill(1)); for (;;) keep.push(new ArrayBuffer(64));'],
+]) {
+    test(`memory: the worker survives ${name}`, { skip: SANITIZED && 'ASan has no hard limit' }, async () => {
+        await withGateway({ workers: 1, limits: { ...LIMITS, module_heap_mb: HEAP_MB, module_cpu_ms: 60000, hang_cpu_ms: 120000 } }, async (g) => {
+            const path = await greedy(g, body);
+            const workers = g.children('worker');
+            const responses = await Promise.all(Array.from({ length: clients }, () => g.proxy(path, { timeout: 60000 })));
+            for (const { status, text } of responses) assert.ok(status === 503 || status === 500, text);
+            assert.equal((await g.proxy('/fine', { timeout: 60000 })).text, 'fine');
+            assert.deepEqual(g.children('worker'), workers);
+        });
+    });
+}
+
 test('memory: what runs in the old VM may end, for a while', async () => {
     await withGateway({ workers: 1, limits: { ...LIMITS, module_heap_mb: HEAP_MB, module_cpu_ms: 60000, hang_cpu_ms: 120000, module_wall_ms: 60000 } }, async (g) => {
         await setUp(g);

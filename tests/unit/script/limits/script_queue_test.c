@@ -153,6 +153,20 @@ static void one_stall_sheds_nothing(void **state)
     drain(f);
 }
 
+static void a_held_queue_runs_nothing(void **state)
+{
+    struct fixture *f = *state;
+    struct work w;
+    script_queue_hold(&f->queue, true);
+    assert_true(script_queue_must_wait(&f->queue, &f->a));
+    add(f, &f->a, &w, 'a');
+    loop_turn(f->loop, false);
+    assert_string_equal(f->order, "");
+    script_queue_hold(&f->queue, false);
+    drain(f);
+    assert_string_equal(f->order, "a");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -163,6 +177,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_namespace_that_ran_least_is_next, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_idle_namespace_saves_no_credit, set_up, tear_down),
         cmocka_unit_test_setup_teardown(one_stall_sheds_nothing, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_held_queue_runs_nothing, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
