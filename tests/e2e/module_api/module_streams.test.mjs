@@ -26,9 +26,9 @@ after(async () => {
 
 let count = 0;
 // A route with one module; its path.
-async function route(source, more = {}) {
+async function route(source, more = {}, moduleFields = {}) {
     const n = ++count;
-    await gateway.module(`m${n}`, source, { moduleType: 'typescript' });
+    await gateway.module(`m${n}`, source, { moduleType: 'typescript', ...moduleFields });
     await gateway.put('route', { name: `r${n}`, paths: [`/r${n}`, `/r${n}/*`], methods: ['*'], modules: [`m${n}`], ...more });
     return `/r${n}`;
 }
@@ -296,6 +296,9 @@ test('a stream that stands still is aborted, one whose client stands still is no
     client.close();
 });
 
+// A module with its own limit gets no burst allowance, which would cover all pieces together.
+const NO_BURST = { limits: { cpu: '100ms' } };
+
 test('the CPU limit counts for each piece', async () => {
     const path = await route(`
         const busy = (ms: number) => { for (const end = Date.now() + ms; Date.now() < end;); };
@@ -309,7 +312,7 @@ test('the CPU limit counts for each piece', async () => {
                     c.enqueue(new TextEncoder().encode("x"));
                 },
             }, { highWaterMark: 0 }));
-        };`);
+        };`, {}, NO_BURST);
     assert.equal((await gateway.proxy(path)).text, 'xxxxxxxxxx');
     const client = await Raw.connect(gateway.proxyPort);
     client.send(`GET ${path}?loop HTTP/1.1\r\nHost: a\r\n\r\n`);
@@ -323,7 +326,7 @@ test('a stream that loops is stopped in a worker that has seen no error yet', as
     await withGateway({ workers: 1, limits: { module_cpu_ms: 100, compile_timeout_ms: 60000 } }, async (fresh) => {
         const source = `export const requestHandler = () => new Response(new ReadableStream({
             async pull() { await new Promise((done) => setTimeout(done, 1)); for (;;); } }, { highWaterMark: 0 }));`;
-        await fresh.module('loop', source, { moduleType: 'typescript' });
+        await fresh.module('loop', source, { moduleType: 'typescript', ...NO_BURST });
         await fresh.put('route', { name: 'loop', paths: ['/loop'], methods: ['*'], modules: ['loop'] });
         const [{ pid }] = fresh.children('worker');
         await assert.rejects(fresh.proxy('/loop'));
