@@ -218,6 +218,7 @@ test('large and small writes arrive in order', async () => {
 test('a peer that does not read stops the writer, and a module that does not read stops the peer', async () => {
     const deaf = await serve((socket) => socket.pause());
     assert.ok((await call('fill', deaf)) < 32 << 20);
+    await until('the peer accepts', () => deaf.open.size > 0);
     for (const socket of deaf.open) socket.resume();
     assert.equal(await call('drain'), 0);
 
