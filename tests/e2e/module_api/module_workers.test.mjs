@@ -6,8 +6,8 @@ import { TestCa } from '../lib/certificates.mjs';
 import { Gateway, request, tlsPortOf } from '../lib/gateway.mjs';
 
 let gateway;
-async function deploy(name, source) {
-    await gateway.module(name, source, { moduleType: 'javascript' });
+async function deploy(name, source, fields) {
+    await gateway.module(name, source, { moduleType: 'javascript', ...fields });
     await gateway.put('route', { name, paths: [`/${name}`], methods: ['*'], modules: [name] });
 }
 
@@ -58,8 +58,9 @@ test('generated code cannot be async, import or eval', async () => {
 });
 
 test('the CPU limit ends generated code', async () => {
-    await deploy('endless', 'const spin = Function("for (;;);"); export const requestHandler = () => spin();');
-    assert.equal((await gateway.proxy('/endless')).status, 503);
+    await deploy('endless', 'const spin = Function("for (;;);"); export const requestHandler = () => spin();', { limits: { cpu: '100ms' } });
+    const { status, json } = await gateway.proxy('/endless');
+    assert.deepEqual([status, json.code], [503, 'module_cpu_limit']);
 });
 
 test('cloudflare:workers has the current secrets, waitUntil and WorkerEntrypoint', async () => {

@@ -133,7 +133,7 @@ test('an endless loop in a timer ends the background, and the module starts over
 });
 
 test('a request that may have written to a socket does not start over after a termination', async () => {
-    await deploy('writer', { background: true });
+    await deploy('writer', { background: true, limits: { cpu: '300ms' } });
     const earlier = server.accepted;
     const waiting = gateway.proxy('/writer', { method: 'POST', body: JSON.stringify(['insert', { port: server.port }]) });
     await until('its connection', () => server.accepted > earlier);

@@ -32,7 +32,7 @@ async function serve(t, module, fields) {
 const leaks = async () => (await gateway.admin('GET', '/api/v1/doctor')).json.data.filter(({ check }) => check === 'module_sockets_leaked');
 
 test('a limit closes the sockets that the stopped request used last, and no others', async (t) => {
-    const { server, call } = await serve(t, 'stopped', { limits: { wall: '3s' } });
+    const { server, call } = await serve(t, 'stopped', { limits: { cpu: '300ms', wall: '3s' } });
     const stop = async (what, name) => (await gateway.proxy('/stopped', { method: 'POST', body: JSON.stringify([what, { name }]) })).status;
     for (const name of 'abc') assert.equal(await call('use', name), 'ping');
     assert.equal(await stop('hang', 'a'), 504);
