@@ -52,7 +52,13 @@ def reset_once(sender, error_code, reset=QuicStreamSender.reset):
         reset(sender, error_code)
 
 
+def frame_that_fits(sender, max_size, max_offset=None, get_frame=QuicStreamSender.get_frame):
+    """aioquic 1.2 loses a FIN without data when the packet or the congestion window is full."""
+    return get_frame(sender, max_size, max_offset) if max_size >= 0 else None
+
+
 QuicStreamSender.reset = reset_once
+QuicStreamSender.get_frame = frame_that_fits
 
 
 class Quic(QuicConnection):

@@ -44,6 +44,19 @@ test('messages', (t) => withOrigin({ proxy: { access_log: 'json' }, limits: { ht
         }
     });
 
+    await t.test('a body ends with a FIN of its own, beside an upload that fills the packets', async () => {
+        for (let i = 0; i < 10; i++) {
+            const [large, small] = [1, 2].map(() => session.request({ ':method': 'PUT', ':path': '/echo' }));
+            const responses = [large, small].map(responseOf);
+            small.write('x');
+            await once(small, 'data');
+            large.end(pattern(60000));
+            small.end();
+            await until('both responses end', () => large.readableEnded && small.readableEnded);
+            assert.deepEqual((await Promise.all(responses)).map(({ bytes }) => bytes.length), [60000, 1]);
+        }
+    });
+
     await t.test('a GET whose FIN comes in a later packet has no body', async () => {
         const stream = session.request({ ':path': '/' });
         await session.fetch('/');
