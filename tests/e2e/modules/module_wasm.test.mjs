@@ -143,7 +143,6 @@ test('an upload rejects what is invalid, unsupported or too large', async () => 
         ['(memory 1) (memory 1)', /multiple memories/],
         ['(func (loop (global.set 0 (i32.const 9)) br 0))', /global 0 does not exist/],
         ['(import "$dgate" "tick" (func))', /is reserved/],
-        ['(func $f (loop br 0)) (start $f)', /top-level code.*CPU/],
     ]) {
         const payloadRaw = withWasm(fields, 'new WebAssembly.Instance(file);');
         const response = await gateway.admin('PUT', '/api/v1/module', { name: 'rejected', payloadRaw });
@@ -154,6 +153,15 @@ test('an upload rejects what is invalid, unsupported or too large', async () => 
     assert.match(twice.text, /the source has it twice/);
     assert.equal((await gateway.admin('GET', '/api/v1/module/rejected')).status, 404);
 });
+
+test('an upload rejects an endless start function', () => withGateway({
+    workers: 1, limits: { module_startup_ms: 1000 }, proxy: { wasm_namespaces: ['default'] },
+}, async (server) => {
+    const payloadRaw = withWasm('(func $f (loop br 0)) (start $f)', 'new WebAssembly.Instance(file);');
+    const response = await server.admin('PUT', '/api/v1/module', { name: 'rejected', payloadRaw });
+    assert.equal(response.status, 400, response.text);
+    assert.match(response.json.errors[0].error, /top-level code.*CPU/);
+}));
 
 test('endless code ends at the CPU limit', async () => {
     const [{ pid }] = gateway.children('worker');
