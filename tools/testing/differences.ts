@@ -39,8 +39,8 @@ export function checkReasons(entries: Difference[], changelog: string): string[]
     return entries.flatMap((entry) => {
         const words = wordsOf(entry.reason.replace(/^"(.*)"$/, '$1'));
         const reason = words.join(' ');
-        if (reason === 'wording' || (words.length >= QUOTED_WORDS_MIN && notes.includes(reason))) return [];
-        return problemAt(entry, `the reason must be "wording", or quote ${QUOTED_WORDS_MIN} or more words from the top section of CHANGELOG.md`);
+        if (['wording', 'race'].includes(reason) || (words.length >= QUOTED_WORDS_MIN && notes.includes(reason))) return [];
+        return problemAt(entry, `the reason must be "wording" or "race", or quote ${QUOTED_WORDS_MIN} or more words from the top section of CHANGELOG.md`);
     });
 }
 
@@ -67,6 +67,6 @@ export function applyDifferences(original: string, entries: Difference[]): strin
 /** Compares the passed run of an entry's test file with a run that lacks only this entry. */
 export function checkNeeded(entry: Difference, withIt: Result, without: Result): string[] {
     if (without.ok && without.skips.length > 0) return [problemAt(entry, `the entry is not needed, or its test is skipped: ${without.skips[0].reason}`)];
-    if (without.ok) return [problemAt(entry, `the entry is not needed: ${entry.test} passes without it`)];
+    if (without.ok && entry.reason !== 'race') return [problemAt(entry, `the entry is not needed: ${entry.test} passes without it`)];
     return withIt.passed < without.passed + without.failed ? [problemAt(entry, 'the entry skips or removes a test')] : [];
 }

@@ -53,6 +53,11 @@ test('an entry does not excuse the rest of its test', () => expectRun(STATUS, [A
 test('an entry that is not needed fails, also beside one that is', () =>
     expectRun(`${HELPER}${C} | wording\n- 'c'\n+ 'd'\n`, [C], 1, /skipped\n\S+:6: the entry is not needed.*\ntest-released/));
 
+test('a test may pass without the entry for a race, which cannot skip it either', async () => {
+    await expectRun(`${HELPER}${C} | race\n- 'c'\n+ 'd'\n`, [C], 0, /test-released: passed/);
+    await expectRun(`${HELPER}${C} | race\n- 'c',\n+ 'c', { skip: true },\n`, [C], 1, /:6: the entry skips or removes a test/);
+});
+
 test('an entry cannot skip a test', () => expectRun(`${C} | wording\n- 'c',\n+ 'c', { skip: true },\n`, [C], 1, /:1: the entry skips or removes a test/));
 
 test('a bad entry fails, also if its file is not selected', () => {
