@@ -241,7 +241,10 @@ test('memory: top-level code: 503, limit heap', async () => {
     const limits = { ...LIMITS, module_heap_mb: HEAP_MB, module_cpu_ms: 60000, hang_cpu_ms: 120000 };
     await withGateway({ workers: 1, limits }, async (g) => {
         await setUp(g);
-        const path = await route(g, untried(`const a: any[] = []; for (;;) a.push({ a: a.length });\n${handler('')}`));
+        // It grows slowly. At full speed, the hard limit could deny an allocation before the watchdog sees the heap.
+        const leak = `const a: any[] = [];
+            for (;;) { a.push(Array.from({ length: 5000 }, (_, i) => ({ i }))); for (const end = Date.now() + 1; Date.now() < end;); }`;
+        const path = await route(g, untried(`${leak}\n${handler('')}`));
         const { status, json } = await g.proxy(path, { timeout: 60000 });
         assert.deepEqual([status, json.code, json.limit], [503, 'module_memory_limit', 'heap']);
         await until('the log says why', () => g.log.includes(`bad${count}: (top-level code) ran while the modules used more than their ${HEAP_MB} MB of memory (limit heap)`));
