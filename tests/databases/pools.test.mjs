@@ -30,7 +30,8 @@ const POOLS = {
             }
         }` },
     postgres: { start: startPostgres, size: 4, source: `import postgres from "postgres";
-        const sql = postgres({ host: "127.0.0.1", port, user: "app", password, database: "postgres", max: 4 });
+        // Until its next attempt to connect, it fails each query with the last error. The default backoff grows to 20 s.
+        const sql = postgres({ host: "127.0.0.1", port, user: "app", password, database: "postgres", max: 4, backoff: 0.05 });
         const query = async (id) => (await (id % 3 ? sql\`select \${id}::int as id\` : sql.begin((sql) => sql\`select \${id}::int as id, pg_sleep(0.002)\`)))[0].id;` },
     ioredis: { start: startRedis, size: 1, source: `import Redis from "ioredis";
         const redis = new Redis({ host: "127.0.0.1", port, password }).on("error", () => {});
@@ -61,15 +62,12 @@ const disconnect = (port, path) => new Promise((done) => {
 async function load(gateway, server) {
     const agent = new Agent({ keepAlive: true });
     const totals = { answered: 0, failed: 0, disconnected: 0, connections: 0 };
-    let next = 0, restart, isRestarting = false;
+    let next = 0, restart;
     const client = async () => {
         while (next < REQUESTS) {
             const id = next++;
             if (id % 100 === 0) totals.connections = Math.max(totals.connections, countConnections(server.port));
-            if (id === REQUESTS / 2) {
-                isRestarting = true;
-                restart = server.restart().then(() => (isRestarting = false));
-            }
+            if (id === REQUESTS / 2) restart = server.restart();
             if (id % 10 === 7) {
                 await disconnect(gateway.proxyPort, `/app/${id}`);
                 totals.disconnected++;
@@ -78,7 +76,7 @@ async function load(gateway, server) {
             const { status, text } = await gateway.proxy(`/app/${id}`, { agent, timeout: 60000 });
             if (status === 502 && restart !== undefined) {
                 totals.failed++;
-                if (isRestarting) await Promise.race([restart, new Promise((done) => setTimeout(done, 200))]);
+                await new Promise((done) => setTimeout(done, 200)); // or the outage would use up the requests
             } else {
                 assert.deepEqual([status, text], [200, `${id} ${id}`], gateway.log.slice(-3000));
                 totals.answered++;
