@@ -62,10 +62,10 @@ target_sources(dgate_runtime PRIVATE ${DGATE_JS_TOOL_OBJECTS})
 add_dependencies(dgate_script dgate_js)
 
 include(cmake/programs.cmake)
-include(cmake/relocatable.cmake)
 if(NOT DGATE_SANITIZE)
     include(cmake/install.cmake)
 endif()
+include(cmake/relocatable.cmake) # installs a link, so it follows install.cmake
 
 # Microbenchmarks, which "make bench" builds and runs.
 add_executable(crossings EXCLUDE_FROM_ALL bench/crossings.c)

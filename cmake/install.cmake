@@ -16,6 +16,7 @@ add_custom_command(
 add_custom_target(manual ALL DEPENDS ${manual}/NOTICES)
 
 # CMake keeps an installed file whose time is within a second of its source's. strip would then fail on a running program.
+# It also leaves a link that it keeps out of the manifest, which "make uninstall" reads.
 install(CODE [[set(ENV{CMAKE_INSTALL_ALWAYS} 1)]] COMPONENT programs)
 # The container image also uses the "programs" component.
 install(PROGRAMS ${DGATE_PROGRAMS} TYPE BIN COMPONENT programs)

@@ -33,5 +33,3 @@ endforeach()
 file(MAKE_DIRECTORY ${DGATE_OUTPUT}/lib/dgate)
 file(CREATE_LINK ${system_loader} ${DGATE_OUTPUT}/lib/dgate/ld.so SYMBOLIC)
 install(FILES ${DGATE_OUTPUT}/lib/dgate/ld.so DESTINATION lib/dgate COMPONENT programs)
-# CMake leaves a link out of the manifest if it is installed already, and "make uninstall" would then keep it.
-install(CODE [[list(APPEND CMAKE_INSTALL_MANIFEST_FILES ${CMAKE_INSTALL_PREFIX}/lib/dgate/ld.so)]] COMPONENT programs)
