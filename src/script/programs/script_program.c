@@ -301,11 +301,14 @@ static struct script_module *first_awaiting_module(const struct script_program *
 /* Ends a VM entry that created or linked the program. */
 static bool end_entry(struct script_program *p, struct vm_entry *e, bool ok, struct err *error)
 {
+    const bool lacked_memory = !ok && vm_entry_lacked_memory(e);
     const enum script_status stopped = vm_entry_end(e);
-    if (stopped != SCRIPT_OK)
+    if (stopped != SCRIPT_OK || lacked_memory)
         p->vm->limit_hits[stopped == SCRIPT_CPU ? SCRIPT_LIMIT_CPU : SCRIPT_LIMIT_HEAP]++;
     if (!ok || stopped != SCRIPT_OK)
         fill_link_error(p, e, stopped, error);
+    if (stopped == SCRIPT_OK && lacked_memory)
+        error->code = ERR_TOO_LARGE;
     return ok && stopped == SCRIPT_OK;
 }
 

@@ -47,15 +47,16 @@ uint64_t script_start_failed_ns(const struct script_program *p)
     return p->start_failed_ns;
 }
 
-static enum err_code code_of(const struct script_program *p, enum script_status status)
+static enum err_code code_of(const struct script_program *p, const struct script_outcome *outcome)
 {
-    switch (status) {
+    switch (outcome->status) {
     case SCRIPT_CPU:
         return ERR_TIMEOUT;
     case SCRIPT_HEAP:
         return ERR_TOO_LARGE;
     case SCRIPT_THREW:
-        return script_state_fault_start_code(p);
+        return outcome->limit == SCRIPT_LIMIT_HEAP ? ERR_TOO_LARGE
+                                                   : script_state_fault_start_code(p);
     case SCRIPT_OK:
     case SCRIPT_WALL:
     case SCRIPT_SHED:
@@ -99,7 +100,7 @@ static void on_done(void *user, const struct script_outcome *outcome)
     struct script_start *s = user;
     struct err error = {0};
     if (outcome->status != SCRIPT_OK)
-        (void)err_set(&error, code_of(s->program, outcome->status), "%.*s", STR_ARG(outcome->text));
+        (void)err_set(&error, code_of(s->program, outcome), "%.*s", STR_ARG(outcome->text));
     else
         (void)!script_program_link(s->program, &error);
     finish(s, &error);

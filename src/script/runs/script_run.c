@@ -15,7 +15,6 @@
 #include "core/base/now.h"
 #include "http/client/http_client.h"
 #include "script/jsc/jsvalue.h"
-#include "script/jsc/mmap.h"
 #include "script/limits/script_values.h"
 #include "script/limits/stop_counts.h"
 #include "script/programs/script_program.h"
@@ -139,7 +138,7 @@ void script_run_end(struct script_run *r, enum script_status status, char *text,
         return;
     }
     const struct vm_entry *e = r->vm->entry;
-    if (status == SCRIPT_THREW && e != NULL && e->denials != mmap_denials())
+    if (status == SCRIPT_THREW && e != NULL && vm_entry_lacked_memory(e))
         script_run_limit_exceeded(r, SCRIPT_LIMIT_HEAP);
     r->ended = true;
     r->status = status;

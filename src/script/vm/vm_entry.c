@@ -211,6 +211,11 @@ void vm_entry_arm(struct js_shard *shard)
     set_slice(shard, default_slice(shard->vm->limits.cpu_ms));
 }
 
+bool vm_entry_lacked_memory(const struct vm_entry *e)
+{
+    return e->denials != mmap_denials();
+}
+
 bool vm_entry_tick(void)
 {
     struct vm_entry *e = current != NULL ? current->entry : NULL;

@@ -69,6 +69,10 @@ JSValueRef vm_entry_call(struct vm_entry *e, enum realm_function f, size_t argc,
 /* Lets the entry go on after the CPU limit has terminated a debugger's command within it. */
 void vm_entry_resume(struct vm_entry *e);
 
+/* Returns true if the hard limit has denied an allocation in this entry. The engine then throws.
+ * If the module's code fails, that counts as the heap limit. */
+bool vm_entry_lacked_memory(const struct vm_entry *e);
+
 /* Ends the entry. Returns SCRIPT_OK, or the limit that terminated it. */
 enum script_status vm_entry_end(struct vm_entry *e);
 

@@ -237,20 +237,29 @@ for (const [name, body] of GREEDY) {
     });
 }
 
-test('memory: top-level code: 503, limit heap', async () => {
-    const limits = { ...LIMITS, module_heap_mb: HEAP_MB, module_cpu_ms: 60000, hang_cpu_ms: 120000 };
-    await withGateway({ workers: 1, limits }, async (g) => {
-        await setUp(g);
-        // It grows slowly. At full speed, the hard limit could deny an allocation before the watchdog sees the heap.
-        const leak = `const a: any[] = [];
-            for (;;) { a.push(Array.from({ length: 5000 }, (_, i) => ({ i }))); for (const end = Date.now() + 1; Date.now() < end;); }`;
-        const path = await route(g, untried(`${leak}\n${handler('')}`));
-        const { status, json } = await g.proxy(path, { timeout: 60000 });
-        assert.deepEqual([status, json.code, json.limit], [503, 'module_memory_limit', 'heap']);
-        await until('the log says why', () => g.log.includes(`bad${count}: (top-level code) ran while the modules used more than their ${HEAP_MB} MB of memory (limit heap)`));
-        assert.equal((await g.proxy('/fine')).text, 'fine');
+const STOPPED = `\\(top-level code\\) ran while the modules used more than their ${HEAP_MB} MB of memory \\(limit heap\\)`;
+const DENIED = 'RangeError: Out of memory';
+
+// The watchdog stops a slow leak. The hard limit may deny an allocation of a fast one first.
+for (const [name, source, reason] of [
+    ['a slow leak', `const a: any[] = [];
+        for (;;) { a.push(Array.from({ length: 5000 }, (_, i) => ({ i }))); for (const end = Date.now() + 1; Date.now() < end;); }`, STOPPED],
+    ['a fast leak', 'const a: any[] = []; for (;;) a.push({ a: a.length });', `${STOPPED}|${DENIED}`],
+    ['a huge buffer', 'new Uint8Array(3e9).fill(1);', DENIED],
+    ['a huge buffer after await', 'await new Promise((done) => setTimeout(done, 1)); new Uint8Array(3e9).fill(1);', DENIED],
+]) {
+    test(`memory: ${name} in top-level code: 503, limit heap`, { skip: SANITIZED && reason === DENIED && 'ASan changes how memory is used' }, async () => {
+        const limits = { ...LIMITS, module_heap_mb: HEAP_MB, module_cpu_ms: 60000, hang_cpu_ms: 120000 };
+        await withGateway({ workers: 1, limits }, async (g) => {
+            await setUp(g);
+            const path = await route(g, untried(`${source}\n${handler('')}`));
+            const { status, json } = await g.proxy(path, { timeout: 60000 });
+            assert.deepEqual([status, json.code, json.limit], [503, 'module_memory_limit', 'heap']);
+            await until('the log says why', () => new RegExp(`bad${count}.*(${reason})`).test(g.log));
+            assert.equal((await g.proxy('/fine')).text, 'fine');
+        });
     });
-});
+}
 
 // With the usual limit of CPU time it is that, or the memory, which ends them; nobody waits for the garbage either.
 for (const [name, body] of GREEDY) {
