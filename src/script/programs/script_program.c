@@ -308,7 +308,7 @@ static bool end_entry(struct script_program *p, struct vm_entry *e, bool ok, str
     if (!ok || stopped != SCRIPT_OK)
         fill_link_error(p, e, stopped, error);
     if (stopped == SCRIPT_OK && lacked_memory)
-        error->code = ERR_TOO_LARGE;
+        script_start_blame_heap(error);
     return ok && stopped == SCRIPT_OK;
 }
 

@@ -47,16 +47,15 @@ uint64_t script_start_failed_ns(const struct script_program *p)
     return p->start_failed_ns;
 }
 
-static enum err_code code_of(const struct script_program *p, const struct script_outcome *outcome)
+static enum err_code code_of(const struct script_program *p, enum script_status status)
 {
-    switch (outcome->status) {
+    switch (status) {
     case SCRIPT_CPU:
         return ERR_TIMEOUT;
     case SCRIPT_HEAP:
         return ERR_TOO_LARGE;
     case SCRIPT_THREW:
-        return outcome->limit == SCRIPT_LIMIT_HEAP ? ERR_TOO_LARGE
-                                                   : script_state_fault_start_code(p);
+        return script_state_fault_start_code(p);
     case SCRIPT_OK:
     case SCRIPT_WALL:
     case SCRIPT_SHED:
@@ -64,6 +63,12 @@ static enum err_code code_of(const struct script_program *p, const struct script
     default:
         return ERR_INVALID;
     }
+}
+
+void script_start_blame_heap(struct err *error)
+{
+    const struct err thrown = *error;
+    (void)err_set(error, ERR_TOO_LARGE, "%s (limit heap)", thrown.msg);
 }
 
 static void save_error(struct script_program *p, const struct err *error)
@@ -100,9 +105,11 @@ static void on_done(void *user, const struct script_outcome *outcome)
     struct script_start *s = user;
     struct err error = {0};
     if (outcome->status != SCRIPT_OK)
-        (void)err_set(&error, code_of(s->program, outcome), "%.*s", STR_ARG(outcome->text));
+        (void)err_set(&error, code_of(s->program, outcome->status), "%.*s", STR_ARG(outcome->text));
     else
         (void)!script_program_link(s->program, &error);
+    if (outcome->status == SCRIPT_THREW && outcome->limit == SCRIPT_LIMIT_HEAP)
+        script_start_blame_heap(&error);
     finish(s, &error);
 }
 

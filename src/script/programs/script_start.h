@@ -24,6 +24,10 @@ void script_start_queue(struct script_program *p, const struct model_module *con
  * script_start_queue() then waits for it, within the wall limit. */
 bool script_start_must_follow(const struct script_program *p);
 
+/* Turns an exception of top-level code into an error of the heap limit: see
+ * vm_entry_lacked_memory(). Like every error of a limit, its text names the limit. */
+void script_start_blame_heap(struct err *error);
+
 /* Lets other programs run the top-level code that p was running for them. */
 void script_start_give_way(const struct script_program *p);
 

@@ -238,7 +238,7 @@ for (const [name, body] of GREEDY) {
 }
 
 const STOPPED = `\\(top-level code\\) ran while the modules used more than their ${HEAP_MB} MB of memory \\(limit heap\\)`;
-const DENIED = 'RangeError: Out of memory';
+const DENIED = 'RangeError: Out of memory.* \\(limit heap\\)';
 
 // The watchdog stops a slow leak. The hard limit may deny an allocation of a fast one first.
 for (const [name, source, reason] of [

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import test, { after, before } from 'node:test';
-import { BIN, childrenOf, Gateway, until, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { BIN, childrenOf, Gateway, SANITIZED, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 
 let gateway;
 before(async () => (gateway = await new Gateway({ workers: 1, limits: { module_startup_ms: 300 }, proxy: { module_env: ['REGION'] } }).start()));
@@ -24,6 +24,8 @@ const REJECTED = {
     'a timer without await': [`${HANDLER}\nsetInterval(() => {}, 10);`, /line 2, .*not available while a module is loading/],
     'a variable that no module sees': [`${HANDLER}\nnew URL(process.env.OTHER!);`, /line 2, /],
     'an endless loop': [`${HANDLER} for (;;);`, /limit startup/],
+    // ASan changes how memory is used.
+    ...(!SANITIZED && { 'a huge buffer': [`${HANDLER} new Uint8Array(3e9).fill(1);`, /RangeError: Out of memory \(limit heap\)/] }),
 };
 const inconclusive = (url) => ({
     fetch: `if (!(await fetch("${url}")).ok) throw new Error("no"); ${HANDLER}`,
