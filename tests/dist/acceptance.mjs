@@ -8,7 +8,7 @@ import https from 'node:https';
 import { basename, join } from 'node:path';
 import test from 'node:test';
 import { TestCa } from '../e2e/lib/certificates.mjs';
-import { resolveFrames } from '../e2e/lib/crash_report.mjs';
+import { resolveFrames, signalMainThread } from '../e2e/lib/crash_report.mjs';
 import { childrenOf, request, until } from '../e2e/lib/gateway.mjs';
 import { Load } from '../e2e/lib/load.mjs';
 import { Pebble } from '../e2e/lib/pebble.mjs';
@@ -186,7 +186,7 @@ test('a reload replaces the workers, and a new domain gets its certificate by AC
 
 if (FORM !== 'deb') test("the release's symbols resolve a crash report", async () => {
     const report = () => /crashed with signal.*\n/.exec(server.output)?.[0];
-    process.kill(workers()[0], 'SIGABRT');
+    signalMainThread(workers()[0], 'SIGABRT');
     await server.until('the worker reports', report);
     assert.match(resolveFrames(report(), SYMBOLS), /worker\.c:\d+/);
 });

@@ -1,7 +1,7 @@
 // A crash logs one line, from which addr2line finds the code.
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { resolveFrames } from '../lib/crash_report.mjs';
+import { resolveFrames, signalMainThread } from '../lib/crash_report.mjs';
 import { SANITIZED, SERVER, until, withGateway } from '../lib/gateway.mjs';
 
 const SIGNAL = SANITIZED ? 'SIGABRT' : 'SIGSEGV'; // ASan handles SIGSEGV itself
@@ -9,7 +9,7 @@ const reportOf = (g, role) => until(`the report of ${role}`, () => new RegExp(`^
 
 test('each role reports its frames, and dies of the signal', () => withGateway({ workers: 1 }, async (g) => {
     for (const role of ['worker', 'control', 'supervisor']) {
-        process.kill(g.children(role)[0]?.pid ?? g.supervisorPid, SIGNAL);
+        signalMainThread(g.children(role)[0]?.pid ?? g.supervisorPid, SIGNAL);
         const report = await reportOf(g, role);
         assert.match(report, / error .* version=\S+ commit=\S+ build_id=/);
         const frames = resolveFrames(report, SERVER);
@@ -24,7 +24,7 @@ test('a crash in a module is reported as JSON, without request data', () => with
     await g.put('route', { name: 'spin', paths: ['/**'], methods: ['GET'], modules: ['spin'] });
     const failed = assert.rejects(g.proxy('/secret', { headers: { Authorization: 'secret' } }));
     await g.logged('begun');
-    process.kill(g.children('worker')[0].pid, SIGNAL);
+    signalMainThread(g.children('worker')[0].pid, SIGNAL);
     await failed;
     const report = JSON.parse(await reportOf(g, 'worker-0'));
     assert.deepEqual(Object.keys(report), ['time', 'level', 'process', 'module', 'msg', 'version', 'commit', 'build_id', 'frames']);
