@@ -20,6 +20,8 @@ export interface Entry {
     seed?: number;
     passed: number;
     failed: number;
+    /** The first names of what failed. The logs do not reach another clone. */
+    failures?: string[];
     skips: Skip[];
     seconds: number;
     cpuSeconds: number;

@@ -4,12 +4,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { BUILD } from '../testing/e2e';
 import { tryGit } from '../testing/git';
 import { execute } from '../testing/queue';
-import { excerptOf, readResult, type Result, skipLine, verdictOf } from '../testing/results';
+import { excerptOf, failuresOf, readResult, type Result, skipLine, verdictOf } from '../testing/results';
 import { Checkout, type Entry, readRecord, RECORD, type ReleaseRecord, type Status, statusOf, writeRecord } from './record';
 import { buildsOf, forThisMachine, jobOf, RELEASE_BIN, type Stage, stagesNamed, type Step, type Table, TIMEOUT_SECONDS, withSeed } from './stage';
 
 const LOGS = `${BUILD}/release-check`;
 const EXCERPT_LINES = 40;
+const FAILURES_MAX = 20;
 const EXIT_STATUS = { passed: 0, failed: 1, incomplete: 3 };
 // Stages get only the variables that describe the machine. With others, such as FILE, they would pass after a part of their work.
 const MACHINE_VARIABLES = [
@@ -19,7 +20,7 @@ const MACHINE_VARIABLES = [
 ];
 // In a merge, each status replaces those before it. So no clock and no older clone can hide a failure.
 const MERGE_ORDER: Status[] = ['not run', 'outdated', 'stopped', 'skipped', 'passed', 'failed'];
-const BEGUN = { passed: 0, failed: 0, skips: [], seconds: 0, cpuSeconds: 0 };
+const BEGUN = { passed: 0, failed: 0, skips: [], seconds: 0, cpuSeconds: 0, output: '' };
 
 function deadlineOf(minutes: string | undefined): number {
     if (minutes && !(Number(minutes) > 0)) throw new Error(`MINUTES is "${minutes}": use a number above 0`);
@@ -84,6 +85,7 @@ class ReleaseCheck {
         for (const { stage, status, entry } of rows) {
             const time = status === 'passed' ? '' : `needs about ${Math.ceil(this.#expectedSeconds(stage) / 60)} min`;
             console.log(`${stage.name.padEnd(28)}${status.padEnd(10)}${(entry?.commit.slice(0, 12) ?? '').padEnd(14)}${time}`.trimEnd());
+            if (status === 'failed') entry?.failures?.forEach((name) => console.log(`    ${name}`));
             if (status === 'skipped') entry?.skips.forEach((skip) => console.log(`    ${skipLine(skip)}`));
         }
         const count = (wanted: Status): number => rows.filter(({ status }) => status === wanted).length;
@@ -123,7 +125,7 @@ class ReleaseCheck {
         return result;
     }
 
-    #save(stage: Stage, result: Entry['result'], { passed, failed, skips, seconds, cpuSeconds }: Pick<Result, keyof typeof BEGUN>): void {
+    #save(stage: Stage, result: Entry['result'], { passed, failed, skips, seconds, cpuSeconds, output }: Pick<Result, keyof typeof BEGUN>): void {
         this.record.stages[stage.name] = {
             result,
             inputs: this.#checkout.inputsOf(stage),
@@ -133,6 +135,7 @@ class ReleaseCheck {
             seed: stage.seed,
             passed,
             failed,
+            failures: result === 'failed' ? failuresOf(output).slice(0, FAILURES_MAX) : undefined,
             skips,
             seconds: Math.round(seconds),
             cpuSeconds: Math.round(cpuSeconds),

@@ -53,6 +53,10 @@ export function excerptOf({ job, output }: Result, linesMax: number): string {
     return [`--- ${job.name}`, ...lines.filter((line) => !line.includes(': SKIPPED: ')).map((line) => `| ${line.slice(0, 300)}`)].join('\n');
 }
 
+/** The names of the files and tests that failed, also those that a nested runner has quoted. */
+export const failuresOf = (output: string): string[] =>
+    [...new Set([...output.matchAll(/^[| ]*(?:not ok \d+ - (.*)|([^\s[].*): FAILED)$/gm)].map(([, test, file]) => test ?? file))];
+
 export function summaryOf(results: Result[]): string {
     const skips = results.flatMap((result) => result.skips);
     return [

@@ -65,6 +65,19 @@ test('the release check starts only what fits, and resumes in another clone', ()
     assert.deepEqual(Object.keys(second.record().stages), ['b', 'c', 'd']);
 });
 
+test('the record names the failed tests for another clone', () => {
+    const output = ['[1/2] x.test.mjs: FAILED in 4 s', 'ok 1 - fine', '    not ok 2 - direct', '| not ok 1 - quoted', '| not ok 1 - quoted', 'x.test.mjs: FAILED', '1 passed, 2 failed'];
+    const table = { stages: [step('a', `test -e fix || echo '${output.join('\n')}'`)] };
+    const first = repository(table);
+    first.run();
+    first.commit();
+    const second = repository(table, first);
+    assert.match(second.run({ MERGE: join(first.cwd, RECORD) }).stdout, /^a +failed .*\n {4}direct\n {4}quoted\n {4}x\.test\.mjs\nThe logs/m);
+    second.commit({ fix: '' });
+    assert.equal(second.run().outcome, 'a => passed');
+    assert.equal(second.record().stages.a.failures, undefined);
+});
+
 test('MERGE takes the results of another clone that count, and hides no failure', () => {
     const table = { stages: [step('a', 'test ! -e build/broken'), step('b', '[ ! -e build/broken ] || echo "b: SKIPPED: needs a GPU"'), step('fuzz', 'true', { seed: 1 })] };
     const first = repository(table);
