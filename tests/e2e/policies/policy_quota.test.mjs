@@ -123,11 +123,12 @@ test('modules reserve before they work, and settle later', async () => {
         }
         export async function requestFinished(ctx) {
             const actual = ctx.query().get("settle");
-            await new Promise((done) => setTimeout(done, 1));
+            await new Promise((done) => setTimeout(done, 200));
             if (actual) for (const n of [1, Number(actual)]) ctx.get("r").settle(n);
         }`);
     await gateway.put('route', quotaRoute('spend', [{ name: 'spend', unit: 'cost', limit: 1.5 }, { name: 'calls' }], { modules: ['spender'] }));
     assert.deepEqual(await burst([gateway], '/spend?reserve=600000', 30, 30), { 200: 2, 429: 28 });
+    await until('the end of requestFinished closes both reservations', async () => (await gateway.proxy('/spend?reserve=600000')).headers['retry-after'] > 1);
     const rejected = await gateway.proxy('/spend?reserve=600000&settle=5');
     assert.deepEqual(rejected.json, { code: 'quota_exceeded', list: [{ name: 'spend', unit: 'cost' }] });
     assert.deepEqual([...shown(rejected), rejected.headers['retry-after']], [429, '1.5', '0.3', rejected.headers['x-ratelimit-reset']]);
