@@ -9,9 +9,11 @@ import { freePort, tlsPortOf, until, withGateway } from '../e2e/lib/gateway.mjs'
 
 const VERSION = 'v1.86.0';
 const EXAMPLES = 'v0.0.0-20260825154716-030ee8becb20';
+// cancel_after_begin is left out: its client also ends the request, so the response can overtake the cancellation, even
+// without a gateway. tests/e2e/http/grpc.test.mjs has that case.
 const CASES = [
     'empty_unary', 'large_unary', 'client_streaming', 'server_streaming', 'ping_pong', 'empty_stream', 'timeout_on_sleeping_server',
-    'cancel_after_begin', 'cancel_after_first_response', 'custom_metadata', 'special_status_message', 'status_code_and_message',
+    'cancel_after_first_response', 'custom_metadata', 'special_status_message', 'status_code_and_message',
     'unimplemented_method', 'unimplemented_service',
 ];
 

@@ -146,25 +146,45 @@ test('errors, deadlines and cancelled calls', async () => {
 });
 
 // A gRPC server would end the call at the same time and race with the gateway, so this upstream never responds.
-test('the gateway enforces a deadline that client and service ignore', async () => {
+async function withMute(fn) {
     const calls = [];
     const mute = http2.createServer().on('stream', (stream) => calls.push(stream.on('error', () => {})));
     await new Promise((done) => mute.listen(0, '127.0.0.1', done));
     try {
         await withEcho({}, async ({ gateway }) => {
             await gateway.put('service', { name: 'echo', urls: [`h2c://127.0.0.1:${mute.address().port}`], retries: 0 });
-            const frame = Buffer.concat([Buffer.from([0, 0, 0, 0, 4]), Buffer.from('wait')]);
-            const got = await request(`${gateway.proxyUrl}/test.Echo/Say`, { method: 'POST', body: frame, headers: { 'Content-Type': 'application/grpc', 'grpc-timeout': '1S' } });
-            assert.equal(got.status, 200);
-            assert.equal(got.headers['grpc-status'], '4');
-            assert.equal(got.headers['grpc-message'], 'request exceeded its grpc-timeout');
-            assert.equal(got.headers['x-dgate-error-code'], 'deadline_exceeded');
-            await until('the upstream knows', () => calls[0]?.rstCode === http2.constants.NGHTTP2_CANCEL);
+            await fn(gateway, calls);
         });
     } finally {
         mute.close();
     }
-});
+}
+
+test('the gateway enforces a deadline that client and service ignore', () => withMute(async (gateway, calls) => {
+    const frame = Buffer.concat([Buffer.from([0, 0, 0, 0, 4]), Buffer.from('wait')]);
+    const got = await request(`${gateway.proxyUrl}/test.Echo/Say`, { method: 'POST', body: frame, headers: { 'Content-Type': 'application/grpc', 'grpc-timeout': '1S' } });
+    assert.equal(got.status, 200);
+    assert.equal(got.headers['grpc-status'], '4');
+    assert.equal(got.headers['grpc-message'], 'request exceeded its grpc-timeout');
+    assert.equal(got.headers['x-dgate-error-code'], 'deadline_exceeded');
+    await until('the upstream knows', () => calls[0]?.rstCode === http2.constants.NGHTTP2_CANCEL);
+}));
+
+test('a call that is cancelled before its first message is cancelled at the service', () => withMute(async (gateway, calls) => {
+    const secure = http2.connect(`https://localhost:${gateway.tlsPort}`, { ca: ca.cert });
+    const clients = [secure, http2.connect(gateway.proxyUrl)];
+    try {
+        for (const [i, client] of clients.entries()) {
+            const call = new AbortController();
+            client.request({ ':method': 'POST', ':path': '/test.Echo/Join', 'content-type': 'application/grpc' }, { signal: call.signal }).on('error', () => {});
+            await until('the call arrives', () => calls[i]);
+            call.abort();
+            await until('the upstream knows', () => calls[i].rstCode === http2.constants.NGHTTP2_CANCEL);
+        }
+    } finally {
+        for (const client of clients) client.destroy();
+    }
+}));
 
 test('streams may be idle for longer than other requests', async () => {
     const limits = { client_idle_timeout_ms: 300, upstream_idle_timeout_ms: 300, request_timeout_ms: 300, request_body_rate_min: 1000 };
