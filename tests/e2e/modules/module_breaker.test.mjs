@@ -47,8 +47,11 @@ test('exceeded limits disable a route only for their client, on all workers', ()
     assert.deepEqual(await listed(gateway), []);
 }));
 
+// The default limits in every build. An endless loop uses up any CPU limit, so a higher one only lengthens the queue.
+const FLOODED = { workers: 1, proxy: { x_forwarded_for_depth: 1 }, limits: { module_cpu_ms: undefined, module_cpu_burst_ms: undefined } };
+
 test('a client with many endless loops is shed before other clients of the namespace', () =>
-    withGateway({ workers: 1, proxy: { x_forwarded_for_depth: 1 } }, async (gateway) => {
+    withGateway(FLOODED, async (gateway) => {
         await serve(gateway);
         const codes = new Set();
         let left = 120;
@@ -61,7 +64,7 @@ test('a client with many endless loops is shed before other clients of the names
     }));
 
 test('so is a client whose calls loop after an await, and only now and then', () =>
-    withGateway({ workers: 1, proxy: { x_forwarded_for_depth: 1 } }, async (gateway) => {
+    withGateway(FLOODED, async (gateway) => {
         await addNamespace(gateway, 'a', `export default { async fetch(request) {
             await new Promise((resolve) => setTimeout(resolve, 20));
             while (request.url.endsWith("?loop"));
@@ -70,14 +73,13 @@ test('so is a client whose calls loop after an await, and only now and then', ()
         const ask = (path, address) => getIn(gateway, 'a', path, { ...from(address), timeout: 60000 });
         for (let i = 0; i < 2; i++) assert.equal((await ask('/?loop', '192.0.2.1')).json.code, 'module_cpu_limit');
         let left = 90;
+        let isOver = false;
         const flood = Promise.all(Array.from({ length: 60 }, async () => {
             while (left-- > 0) await ask(left % 3 === 0 ? '/' : '/?loop', '192.0.2.1');
-        }));
-        let isOver = false;
-        void flood.finally(() => (isOver = true));
-        await Promise.all(Array.from({ length: 4 }, async () => {
+        })).finally(() => (isOver = true));
+        await Promise.all([flood, ...Array.from({ length: 4 }, async () => {
             while (!isOver) assert.equal((await ask('/', '192.0.2.2')).text, 'ok');
-        }));
+        })]);
     }));
 
 test("the first runs of a client's backtracking regular expression shed no other client", () =>
