@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 #include <time.h>
 #include <unistd.h>
 #include <uv.h>
@@ -18,6 +19,18 @@ enum { BATCH_MAX = 128, CALLBACKS_PER_CLOCK_READ = 4 };
 /* The kernel adds up to 50 microseconds to a sleep (timer slack, prctl(2)). */
 enum { SOON_NS = 100000 };
 
+/* How long a backlog of events may hold up expired timers. A worker's heartbeat is one of them. */
+enum { CATCH_UP_MAX_MS = 100 };
+
+/* Follows the polls, to know up to when the loop has seen all events. */
+struct progress {
+    uint64_t last_poll_ms;
+    uint64_t backlog_ms; /* when a poll may have left events in the kernel; 0: none did */
+    uint64_t give_up_ms; /* when that backlog counts as seen */
+    uint64_t seen_ms;    /* earlier events have been dispatched */
+    uint64_t handled_ms; /* and the tasks that they scheduled have run */
+};
+
 /* Sockets are in our own epoll set, along with libuv's backend descriptor. A turn blocks on that
  * set, and enters libuv only when one of its timers or descriptors is ready. */
 struct loop {
@@ -25,6 +38,8 @@ struct loop {
     struct ilist tasks;
     struct ilist soon; /* tasks due at soon_ns */
     uint64_t soon_ns;
+    struct ilist expiries;
+    struct progress progress;
     struct send_batch *sends; /* NULL: not enabled */
     bool stopped;
     bool uv_ready;
@@ -59,6 +74,7 @@ struct loop *loop_create(void)
     struct loop *l = mem_alloc(sizeof(*l));
     ilist_init(&l->tasks);
     ilist_init(&l->soon);
+    ilist_init(&l->expiries);
     l->epoll = epoll_create1(EPOLL_CLOEXEC);
     if (l->epoll < 0 || uv_loop_init(&l->uv) != 0)
         abort();
@@ -126,7 +142,35 @@ static void dispatch(struct loop *l)
 static bool is_alive(const struct loop *l)
 {
     return l->watch_count > 0 || !ilist_empty(&l->tasks) || !ilist_empty(&l->soon) ||
-           uv_loop_alive(&l->uv);
+           !ilist_empty(&l->expiries) || uv_loop_alive(&l->uv);
+}
+
+/* A saturated loop never empties the kernel's list. So it waits for that only as long as it has not
+ * polled: briefly under steady load, and longer after a stall. */
+static void note_poll(struct progress *p, uint64_t now_ms, bool is_complete)
+{
+    if (is_complete) {
+        p->seen_ms = now_ms;
+        p->backlog_ms = 0;
+    } else if (p->backlog_ms == 0 || now_ms >= p->give_up_ms) {
+        p->seen_ms = MAX(p->seen_ms, p->backlog_ms);
+        p->backlog_ms = now_ms;
+        p->give_up_ms = now_ms + MIN(now_ms - p->last_poll_ms, (uint64_t)CATCH_UP_MAX_MS);
+    }
+    p->last_poll_ms = now_ms;
+}
+
+static void fire_expiries(struct loop *l)
+{
+    if (ilist_empty(&l->tasks))
+        l->progress.handled_ms = l->progress.seen_ms;
+    while (!ilist_empty(&l->expiries)) {
+        struct loop_expiry *e = container_of(l->expiries.head.next, struct loop_expiry, node);
+        if (e->due_ms > l->progress.handled_ms)
+            return;
+        ilist_remove(&e->node);
+        e->fire(e);
+    }
 }
 
 static void sleep_until_soon(const struct loop *l)
@@ -140,8 +184,10 @@ void loop_turn(struct loop *l, bool wait)
 {
     assert(l->batch_next == l->batch_count);
     run_tasks(l);
+    l->progress.handled_ms = l->progress.seen_ms;
     int ms = uv_wait_ms(l);
-    if (!wait || !ilist_empty(&l->tasks) || l->stopped || !is_alive(l))
+    if (!wait || !ilist_empty(&l->tasks) || !ilist_empty(&l->expiries) || l->stopped ||
+        !is_alive(l))
         ms = 0;
     if (ms != 0 && !ilist_empty(&l->soon)) {
         sleep_until_soon(l);
@@ -158,6 +204,7 @@ void loop_turn(struct loop *l, bool wait)
     l->turns++;
     l->events += (uint64_t)l->batch_count;
     read_clock(l);
+    note_poll(&l->progress, loop_now_ms(l), n >= 0 && n < BATCH_MAX);
     if (on_sleep != NULL) {
         l->on_sleep = NULL;
         on_sleep(l->sleep_user, false);
@@ -169,6 +216,7 @@ void loop_turn(struct loop *l, bool wait)
         l->uv_ready = false;
         (void)uv_run(&l->uv, UV_RUN_NOWAIT);
     }
+    fire_expiries(l);
 }
 
 void loop_run(struct loop *l)
@@ -266,6 +314,14 @@ void loop_schedule_soon(struct loop *l, struct loop_task *t)
 void loop_unschedule(struct loop_task *t)
 {
     ilist_remove(&t->node);
+}
+
+void loop_expire(struct loop *l, struct loop_expiry *e, uint64_t due_ms)
+{
+    if (ilist_linked(&e->node))
+        return;
+    e->due_ms = due_ms;
+    ilist_push(&l->expiries, &e->node);
 }
 
 bool loop_enable_send_batch(struct loop *l)

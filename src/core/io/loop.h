@@ -59,6 +59,15 @@ void loop_schedule_soon(struct loop *l, struct loop_task *t);
 /* Cancels a task. No effect if it is not scheduled. */
 void loop_unschedule(struct loop_task *t);
 
+/* A timer that is due. It fires at the end of a turn, once the loop has handled the events from before
+ * due_ms. For timeout.c, which cancels it with ilist_remove(). */
+struct loop_expiry {
+    struct ilist_node node;
+    uint64_t due_ms;
+    void (*fire)(struct loop_expiry *e);
+};
+void loop_expire(struct loop *l, struct loop_expiry *e, uint64_t due_ms);
+
 /* Enables the send batch, which runs after the tasks of each turn. Returns false with errno set if
  * the system does not support it. */
 bool loop_enable_send_batch(struct loop *l);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <uv.h>
 
+#include "core/base/container.h"
 #include "core/base/mem.h"
 #include "core/base/now.h"
 #include "core/base/paused_time.h"
@@ -13,25 +14,40 @@
 /* The libuv timer is allocated separately, so the owner need not outlive uv_close(). */
 struct timeout_handle {
     uv_timer_t uv;
+    struct loop_expiry expiry;
     struct timeout *owner; /* NULL once finished */
     uint64_t armed_ms;     /* when the libuv timer fires; 0: stopped */
 };
 
 static void arm(struct timeout_handle *h, uint64_t due_ms);
 
+/* Arms libuv's timer again if the timeout was postponed. */
+static bool is_due(struct timeout_handle *h)
+{
+    const struct timeout *t = h->owner;
+    if (t == NULL || t->due_ms == 0)
+        return false;
+    if (t->due_ms <= loop_now_ms(t->loop))
+        return true;
+    arm(h, t->due_ms);
+    return false;
+}
+
 static void on_timer(uv_timer_t *uv)
 {
     struct timeout_handle *h = uv->data;
-    struct timeout *t = h->owner;
     h->armed_ms = 0;
-    if (t == NULL || t->due_ms == 0)
+    if (is_due(h))
+        loop_expire(h->owner->loop, &h->expiry, h->owner->due_ms);
+}
+
+static void on_expiry(struct loop_expiry *e)
+{
+    struct timeout_handle *h = container_of(e, struct timeout_handle, expiry);
+    if (!is_due(h))
         return;
-    if (t->due_ms > loop_now_ms(t->loop)) {
-        arm(h, t->due_ms);
-        return;
-    }
-    t->due_ms = 0;
-    t->fire(t);
+    h->owner->due_ms = 0;
+    h->owner->fire(h->owner);
 }
 
 static void arm(struct timeout_handle *h, uint64_t due_ms)
@@ -53,6 +69,7 @@ void timeout_set(struct timeout *t, uint64_t delay_ms)
     if (t->handle == NULL) {
         t->handle = mem_alloc(sizeof(*t->handle));
         t->handle->owner = t;
+        t->handle->expiry.fire = on_expiry;
         t->handle->uv.data = t->handle;
         (void)uv_timer_init(loop_uv(t->loop), &t->handle->uv);
     }
@@ -99,6 +116,7 @@ void timeout_finish(struct timeout *t)
     if (t->handle == NULL)
         return;
     t->handle->owner = NULL;
+    ilist_remove(&t->handle->expiry.node);
     uv_close((uv_handle_t *)&t->handle->uv, on_closed);
     t->handle = NULL;
 }

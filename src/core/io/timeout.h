@@ -1,5 +1,5 @@
 /* One-shot timer, embedded in its owner. Setting and clearing it is cheap enough to do per
- * request. */
+ * request. After a stall, the loop first handles the events that arrived in time. */
 #ifndef CORE_IO_TIMEOUT_H
 #define CORE_IO_TIMEOUT_H
 

@@ -1,3 +1,6 @@
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
+
 #include "core/io/peer.h"
 #include "core/io/timeout.h"
 
@@ -114,6 +117,96 @@ static void test_set_and_finish_in_callback(void **state)
     timeout_finish(&zeroed);
 }
 
+/* More descriptors than one poll reports. */
+enum { READER_COUNT = 200, STALL_MS = 120 };
+
+struct reader {
+    struct loop_watch watch;
+    struct loop_task task;
+    int fd;
+    bool is_endless;
+    struct counting_timeout wait;
+};
+
+static struct reader readers[READER_COUNT];
+static int reads;
+
+static void on_read_task(struct loop_task *t)
+{
+    struct reader *r = container_of(t, struct reader, task);
+    reads++;
+    timeout_clear(&r->wait.timeout);
+    if (r->is_endless)
+        assert_int_equal(eventfd_write(r->fd, 1), 0);
+}
+
+static void on_readable(struct loop_watch *w, uint32_t events)
+{
+    (void)events;
+    loop_schedule(loop, &container_of(w, struct reader, watch)->task);
+}
+
+static void open_readers(bool is_endless)
+{
+    reads = 0;
+    for (struct reader *r = readers; r < readers + READER_COUNT; r++) {
+        *r = (struct reader){.watch.fire = on_readable,
+                             .task.run = on_read_task,
+                             .fd = eventfd(is_endless, EFD_NONBLOCK | EFD_CLOEXEC),
+                             .is_endless = is_endless};
+        assert_true(loop_watch_add(loop, &r->watch, r->fd, EPOLLIN));
+        timeout_init(&r->wait.timeout, loop, on_timeout);
+    }
+}
+
+static void close_readers(void)
+{
+    for (struct reader *r = readers; r < readers + READER_COUNT; r++) {
+        loop_unschedule(&r->task);
+        timeout_finish(&r->wait.timeout);
+        loop_watch_remove(loop, &r->watch, r->fd, false);
+        (void)close(r->fd);
+    }
+}
+
+/* Holds the loop past the readers' timeouts. Their data arrives at the start. */
+static void on_stall(struct loop_task *t)
+{
+    (void)t;
+    for (struct reader *r = readers; r < readers + READER_COUNT; r++) {
+        timeout_set(&r->wait.timeout, STALL_MS / 2);
+        assert_int_equal(eventfd_write(r->fd, 1), 0);
+    }
+    assert_int_equal(usleep(STALL_MS * 1000), 0);
+    loop_invalidate_clock(loop);
+    (void)loop_now_ns(loop);
+}
+
+static void test_events_of_a_stall_come_before_timeouts(void **state)
+{
+    (void)state;
+    open_readers(false);
+    struct loop_task stall = {.run = on_stall};
+    loop_schedule(loop, &stall);
+    until(reads == READER_COUNT);
+    peer_turns(5);
+    for (int i = 0; i < READER_COUNT; i++)
+        assert_int_equal(readers[i].wait.fires, 0);
+    close_readers();
+}
+
+static void test_fires_on_a_saturated_loop(void **state)
+{
+    (void)state;
+    open_readers(true);
+    struct counting_timeout n = {.again_ms = 1};
+    timeout_init(&n.timeout, loop, on_timeout);
+    timeout_set(&n.timeout, 1);
+    until(n.fires >= 3);
+    timeout_finish(&n.timeout);
+    close_readers();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -122,6 +215,8 @@ int main(void)
         T(test_reschedule),
         T(test_from_now),
         T(test_set_and_finish_in_callback),
+        T(test_events_of_a_stall_come_before_timeouts),
+        T(test_fires_on_a_saturated_loop),
 #undef T
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
