@@ -21,33 +21,26 @@ struct timeout_handle {
 
 static void arm(struct timeout_handle *h, uint64_t due_ms);
 
-/* Arms libuv's timer again if the timeout was postponed. */
-static bool is_due(struct timeout_handle *h)
-{
-    const struct timeout *t = h->owner;
-    if (t == NULL || t->due_ms == 0)
-        return false;
-    if (t->due_ms <= loop_now_ms(t->loop))
-        return true;
-    arm(h, t->due_ms);
-    return false;
-}
-
 static void on_timer(uv_timer_t *uv)
 {
     struct timeout_handle *h = uv->data;
+    const struct timeout *t = h->owner;
     h->armed_ms = 0;
-    if (is_due(h))
-        loop_expire(h->owner->loop, &h->expiry, h->owner->due_ms);
+    if (t == NULL || t->due_ms == 0)
+        return;
+    if (t->due_ms > loop_now_ms(t->loop))
+        arm(h, t->due_ms);
+    else
+        loop_expire(t->loop, &h->expiry, t->due_ms);
 }
 
 static void on_expiry(struct loop_expiry *e)
 {
-    struct timeout_handle *h = container_of(e, struct timeout_handle, expiry);
-    if (!is_due(h))
+    struct timeout *t = container_of(e, struct timeout_handle, expiry)->owner;
+    if (t->due_ms == 0)
         return;
-    h->owner->due_ms = 0;
-    h->owner->fire(h->owner);
+    t->due_ms = 0;
+    t->fire(t);
 }
 
 static void arm(struct timeout_handle *h, uint64_t due_ms)
@@ -73,6 +66,8 @@ void timeout_set(struct timeout *t, uint64_t delay_ms)
         t->handle->uv.data = t->handle;
         (void)uv_timer_init(loop_uv(t->loop), &t->handle->uv);
     }
+    if (delay_ms > 0) /* a timer that every turn sets to 0 must still fire */
+        ilist_remove(&t->handle->expiry.node);
     const uint64_t now = loop_now_ms(t->loop);
     t->due_ms = delay_ms < UINT64_MAX - now ? now + delay_ms : UINT64_MAX;
     if (t->due_ms == 0)

@@ -11,6 +11,7 @@ import { until, withGateway, withUpstream } from '../lib/gateway.mjs';
 const TIMEOUT_MS = 1500;
 // The module runs for longer than the timeouts. It starts when the request arrives, or in a timer.
 const SOURCE = `export async function requestModifier(ctx) {
+    if (ctx.query().get('skip')) return;
     if (ctx.query().get('later')) await new Promise((resolve) => setTimeout(resolve, 1));
     for (const end = Date.now() + ${TIMEOUT_MS + 200}; Date.now() < end;);
 }`;
@@ -24,6 +25,7 @@ const withStalls = (limits, fn) => {
             await gateway.put('service', { name: 's', urls: [url] });
             await gateway.put('route', { name: 'stall', paths: ['/stall'], methods: ['GET'], service: 's', modules: ['stall'] });
             await gateway.put('route', { name: 'plain', paths: ['/plain', '/held'], methods: ['GET'], service: 's' });
+            await gateway.proxy('/stall?skip=1'); // loads the module, and leaves a connection in the pool
             await fn(gateway, held);
         }));
 };
@@ -35,7 +37,7 @@ async function during(gateway, path, fn) {
     const before = ticks();
     let isOver = false;
     const stall = gateway.proxy(path).finally(() => (isOver = true));
-    await until('the module runs', () => isOver || ticks() >= before + 8, 15000, 5);
+    await until('the module runs', () => isOver || ticks() >= before + 5, 15000, 5);
     return (await Promise.all([fn(), stall]))[0];
 }
 
@@ -62,7 +64,6 @@ for (const path of ['/stall', '/stall?later=1']) {
     }));
 
     test(`the upstream of ${path} gets its whole timeout`, () => withStalls({ request_timeout_ms: TIMEOUT_MS }, async (gateway) => {
-        await gateway.proxy('/plain'); // leaves a connection in the pool
         assert.equal((await gateway.proxy(path)).text, 'ok');
     }));
 }

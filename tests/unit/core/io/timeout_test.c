@@ -117,8 +117,8 @@ static void test_set_and_finish_in_callback(void **state)
     timeout_finish(&zeroed);
 }
 
-/* More descriptors than one poll reports. */
-enum { READER_COUNT = 200, STALL_MS = 120 };
+/* More descriptors than two polls report, and a stall that earns the longest wait for them. */
+enum { READER_COUNT = 300, STALL_MS = 120, CATCH_UP_MS = 100 };
 
 struct reader {
     struct loop_watch watch;
@@ -130,6 +130,7 @@ struct reader {
 
 static struct reader readers[READER_COUNT];
 static int reads;
+static uint64_t stall_end_ms;
 
 static void on_read_task(struct loop_task *t)
 {
@@ -179,7 +180,7 @@ static void on_stall(struct loop_task *t)
     }
     assert_int_equal(usleep(STALL_MS * 1000), 0);
     loop_invalidate_clock(loop);
-    (void)loop_now_ns(loop);
+    stall_end_ms = loop_now_ns(loop) / 1000000;
 }
 
 static void test_events_of_a_stall_come_before_timeouts(void **state)
@@ -190,9 +191,40 @@ static void test_events_of_a_stall_come_before_timeouts(void **state)
     loop_schedule(loop, &stall);
     until(reads == READER_COUNT);
     peer_turns(5);
-    for (int i = 0; i < READER_COUNT; i++)
-        assert_int_equal(readers[i].wait.fires, 0);
+    for (const struct reader *r = readers; r < readers + READER_COUNT; r++)
+        assert_true(r->wait.fires == 0 || r->wait.fired_ms >= stall_end_ms + CATCH_UP_MS);
     close_readers();
+}
+
+struct restart {
+    struct loop_task task;
+    struct counting_timeout n;
+    uint64_t delay_ms;
+};
+
+static void on_restart(struct loop_task *t)
+{
+    struct restart *r = container_of(t, struct restart, task);
+    timeout_set(&r->n.timeout, r->delay_ms);
+    assert_int_equal(usleep(5000), 0);
+    loop_invalidate_clock(loop);
+    (void)loop_now_ns(loop);
+    loop_schedule(loop, t);
+}
+
+/* Every turn restarts the timer, and then stalls past its deadline. */
+static void test_restart_replaces_an_expiry(void **state)
+{
+    (void)state;
+    struct restart r = {.task.run = on_restart, .delay_ms = 1};
+    timeout_init(&r.n.timeout, loop, on_timeout);
+    loop_schedule(loop, &r.task);
+    peer_turns(5);
+    assert_int_equal(r.n.fires, 0);
+    r.delay_ms = 0;
+    until(r.n.fires > 0);
+    loop_unschedule(&r.task);
+    timeout_finish(&r.n.timeout);
 }
 
 static void test_fires_on_a_saturated_loop(void **state)
@@ -216,6 +248,7 @@ int main(void)
         T(test_from_now),
         T(test_set_and_finish_in_callback),
         T(test_events_of_a_stall_come_before_timeouts),
+        T(test_restart_replaces_an_expiry),
         T(test_fires_on_a_saturated_loop),
 #undef T
     };
