@@ -21,14 +21,16 @@ static struct etcd etcd;
 static struct resolver *resolver;
 static struct etcd_client *client;
 
+/* The socket stays bound, so the kernel gives its port to no other test. It does not listen, so etcd
+ * can bind the port too. */
 static inline unsigned free_port(void)
 {
     struct sockaddr_in a = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     socklen_t len = sizeof(a);
     const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)), 0);
     assert_int_equal(bind(fd, (struct sockaddr *)&a, sizeof(a)), 0);
     assert_int_equal(getsockname(fd, (struct sockaddr *)&a, &len), 0);
-    (void)close(fd);
     return ntohs(a.sin_port);
 }
 
@@ -39,12 +41,11 @@ static inline void etcd_start(struct etcd *e)
     e->pid = fork();
     if (e->pid != 0)
         return;
-    if (dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDERR_FILENO) < 0)
-        _exit(EXIT_FAILURE);
     (void)execlp("etcd", "etcd", "--data-dir", e->dir, "--listen-client-urls", e->url,
                  "--advertise-client-urls", e->url, "--listen-peer-urls", e->peer_url,
                  "--initial-advertise-peer-urls", e->peer_url, "--initial-cluster", members,
-                 "--heartbeat-interval", "10", "--election-timeout", "100", NULL);
+                 "--heartbeat-interval", "10", "--election-timeout", "100", "--logger", "zap",
+                 "--log-level", "error", NULL);
     _exit(EXIT_FAILURE);
 }
 
