@@ -1,9 +1,8 @@
 // The limits and guards of HTTP/3: invalid requests, floods, timeouts, and packets from unvalidated addresses.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import { test } from 'node:test';
-import { until } from '../e2e/lib/gateway.mjs';
+import { freePort, until } from '../e2e/lib/gateway.mjs';
 import { seeded } from '../e2e/lib/seeded.mjs';
 import { stays } from '../e2e/lib/upstream.mjs';
 import { CODE, initialDatagram, responseOf } from './client.mjs';
@@ -14,6 +13,11 @@ const GET = [[':method', 'GET'], [':scheme', 'https'], [':authority', 'localhost
 const STATELESS = 'dgate_quic_stateless_packets_total';
 const ignore = () => {};
 const isRetry = (packet) => packet[0] >> 4 === 0xf;
+// A hang gets the name of its test, before the runner ends the file.
+const BOUNDED = { timeout: 300000 };
+
+// Port 0 may give a number that a UDP client holds. HTTP/3 would then start late, and nothing repeats a raw packet.
+const withFreePort = async (config, fn) => withOrigin({ ...config, proxy: { ...config.proxy, tls: { port: await freePort() } } }, fn);
 
 // A UDP socket that sends to the site and collects the replies.
 async function rawPeer(site) {
@@ -21,10 +25,15 @@ async function rawPeer(site) {
     const replies = [];
     socket.on('message', (packet) => replies.push(packet));
     const send = (packet) => new Promise((done) => socket.send(packet, site.port, '127.0.0.1', done));
-    return { replies, send, ask: async (packet) => (await Promise.all([once(socket, 'message'), send(packet)]))[0][0] };
+    const ask = async (packet) => {
+        const next = replies.length;
+        await send(packet);
+        return until('a reply', () => replies[next]);
+    };
+    return { replies, send, ask };
 }
 
-test('invalid input', (t) => withOrigin({}, async (site) => {
+test('invalid input', BOUNDED, (t) => withFreePort({}, async (site) => {
     const bystander = site.connect();
     t.afterEach(async () => assert.equal((await bystander.fetch('/')).status, 200));
 
@@ -165,7 +174,7 @@ test('invalid input', (t) => withOrigin({}, async (site) => {
     });
 }));
 
-test('unvalidated addresses', (t) => withOrigin({ limits: { client_connections: 8 }, proxy: { max_connections_per_client: 2 } }, async (site) => {
+test('unvalidated addresses', BOUNDED, (t) => withFreePort({ limits: { client_connections: 8 }, proxy: { max_connections_per_client: 2 } }, async (site) => {
     const clientOf = async (session) => (await session.fetch('/')).json.headers['x-forwarded-for'];
 
     await t.test('policies see a new address only once it is validated', async () => {
@@ -216,7 +225,7 @@ test('unvalidated addresses', (t) => withOrigin({ limits: { client_connections: 
     });
 }));
 
-test('reordered data counts against the memory budget', () => withOrigin({ limits: { http2_window_memory: 0 } }, async (site) => {
+test('reordered data counts against the memory budget', BOUNDED, () => withFreePort({ limits: { http2_window_memory: 0 } }, async (site) => {
     const bystander = site.connect();
     await bystander.fetch('/');
     const sessions = Array.from({ length: 8 }, () => site.connect());
@@ -229,7 +238,7 @@ test('reordered data counts against the memory budget', () => withOrigin({ limit
     assert.equal((await bystander.fetch('/')).status, 200);
 }));
 
-test('timeouts', { concurrency: true }, (t) => withOrigin({ limits: { header_timeout_ms: 2000, client_idle_timeout_ms: 2000 } }, (site) => Promise.all([
+test('timeouts', { ...BOUNDED, concurrency: true }, (t) => withFreePort({ limits: { header_timeout_ms: 2000, client_idle_timeout_ms: 2000 } }, (site) => Promise.all([
     t.test('an incomplete head is reset', async () => {
         const stream = site.connect().open();
         stream.command('raw', { data: Buffer.from('011000', 'hex').toString('base64') });
@@ -241,8 +250,8 @@ test('timeouts', { concurrency: true }, (t) => withOrigin({ limits: { header_tim
         assert.equal((await responseOf(stream)).status, 408);
     }),
     t.test('a response that the client does not read is reset', async () => {
-        const [error] = await once(site.connect().request({ ':path': '/bytes/3000000' }, { endStream: true }), 'error');
-        assert.equal(error.code, CODE.REQUEST_CANCELLED);
+        const stream = site.connect().request({ ':path': '/bytes/3000000' }, { endStream: true }).on('error', ignore);
+        assert.equal(await until('the stream is reset', () => stream.rstCode), CODE.REQUEST_CANCELLED);
     }),
     t.test('a handshake that does not finish is dropped', async () => {
         await (await rawPeer(site)).ask(await initialDatagram());
