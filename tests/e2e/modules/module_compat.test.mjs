@@ -196,8 +196,10 @@ for (const [what, body] of [
     for (const flavour of ['dgate1', 'dgate2'])
         test(`${what} in a requestModifier never lets the request through (${flavour})`, async () => {
             const text = body.replace('ctx.response().status', flavour === 'dgate1' ? 'ctx.response().status' : 'ctx.setStatus');
+            // A module with its own CPU limit gets no burst allowance, which is 5 s under sanitizers.
+            const limits = text.includes('for (;;)') ? { cpu: '150ms' } : undefined;
             const path = await proxied({
-                auth: [`export function requestModifier(ctx) { ${text} }`, { moduleApi: flavour }],
+                auth: [`export function requestModifier(ctx) { ${text} }`, { moduleApi: flavour, limits }],
                 next: 'export function requestModifier(ctx) { ctx.request().headers.set("X-Next", "1"); }',
             });
             const before = asked;
