@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import { freePort, until } from '../e2e/lib/gateway.mjs';
+import { until } from '../e2e/lib/gateway.mjs';
 import { seeded } from '../e2e/lib/seeded.mjs';
 import { stays } from '../e2e/lib/upstream.mjs';
 import { CODE, initialDatagram, responseOf } from './client.mjs';
@@ -13,11 +13,6 @@ const GET = [[':method', 'GET'], [':scheme', 'https'], [':authority', 'localhost
 const STATELESS = 'dgate_quic_stateless_packets_total';
 const ignore = () => {};
 const isRetry = (packet) => packet[0] >> 4 === 0xf;
-// A hang gets the name of its test, before the runner ends the file.
-const BOUNDED = { timeout: 300000 };
-
-// Port 0 may give a number that a UDP client holds. HTTP/3 would then start late, and nothing repeats a raw packet.
-const withFreePort = async (config, fn) => withOrigin({ ...config, proxy: { ...config.proxy, tls: { port: await freePort() } } }, fn);
 
 // A UDP socket that sends to the site and collects the replies.
 async function rawPeer(site) {
@@ -33,7 +28,7 @@ async function rawPeer(site) {
     return { replies, send, ask };
 }
 
-test('invalid input', BOUNDED, (t) => withFreePort({}, async (site) => {
+test('invalid input', (t) => withOrigin({}, async (site) => {
     const bystander = site.connect();
     t.afterEach(async () => assert.equal((await bystander.fetch('/')).status, 200));
 
@@ -174,7 +169,7 @@ test('invalid input', BOUNDED, (t) => withFreePort({}, async (site) => {
     });
 }));
 
-test('unvalidated addresses', BOUNDED, (t) => withFreePort({ limits: { client_connections: 8 }, proxy: { max_connections_per_client: 2 } }, async (site) => {
+test('unvalidated addresses', (t) => withOrigin({ limits: { client_connections: 8 }, proxy: { max_connections_per_client: 2 } }, async (site) => {
     const clientOf = async (session) => (await session.fetch('/')).json.headers['x-forwarded-for'];
 
     await t.test('policies see a new address only once it is validated', async () => {
@@ -225,7 +220,7 @@ test('unvalidated addresses', BOUNDED, (t) => withFreePort({ limits: { client_co
     });
 }));
 
-test('reordered data counts against the memory budget', BOUNDED, () => withFreePort({ limits: { http2_window_memory: 0 } }, async (site) => {
+test('reordered data counts against the memory budget', () => withOrigin({ limits: { http2_window_memory: 0 } }, async (site) => {
     const bystander = site.connect();
     await bystander.fetch('/');
     const sessions = Array.from({ length: 8 }, () => site.connect());
@@ -238,7 +233,7 @@ test('reordered data counts against the memory budget', BOUNDED, () => withFreeP
     assert.equal((await bystander.fetch('/')).status, 200);
 }));
 
-test('timeouts', { ...BOUNDED, concurrency: true }, (t) => withFreePort({ limits: { header_timeout_ms: 2000, client_idle_timeout_ms: 2000 } }, (site) => Promise.all([
+test('timeouts', { concurrency: true }, (t) => withOrigin({ limits: { header_timeout_ms: 2000, client_idle_timeout_ms: 2000 } }, (site) => Promise.all([
     t.test('an incomplete head is reset', async () => {
         const stream = site.connect().open();
         stream.command('raw', { data: Buffer.from('011000', 'hex').toString('base64') });

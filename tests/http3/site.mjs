@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { TestCa } from '../e2e/lib/certificates.mjs';
-import { SANITIZED, request, tlsPortOf, until, withGateway, withUpstream } from '../e2e/lib/gateway.mjs';
+import { SANITIZED, freePort, request, tlsPortOf, until, withGateway, withUpstream } from '../e2e/lib/gateway.mjs';
 import { LISTENER_PORTS } from '../e2e/lib/listeners.mjs';
 import { QuicGo } from './quic_go.mjs';
 
@@ -83,9 +83,10 @@ class Site {
 }
 
 // config is merged into the gateway's; options are those of withGateway().
-export function withSite(config, fn, options) {
+export async function withSite(config, fn, options) {
     const site = new Site();
-    const tls = { port: 0, cert_file: identity.certFile, key_file: identity.keyFile, ...config.proxy?.tls };
+    // Port 0 may give a number that a UDP client holds. HTTP/3 would then start late, or never.
+    const tls = { port: await freePort(), cert_file: identity.certFile, key_file: identity.keyFile, ...config.proxy?.tls };
     const proxy = { enable_http3: true, listener_ports: LISTENER_PORTS, ...config.proxy, tls };
     return withUpstream((req, res) => site.respond(req, res), (url) => withGateway({ sandbox: { mode: SANITIZED ? 'off' : 'on' }, ...config, proxy }, async (gateway) => {
         Object.assign(site, { gateway, port: await tlsPortOf(gateway) });
