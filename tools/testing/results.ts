@@ -46,9 +46,9 @@ export const skipLine = ({ what, reason }: Skip): string => `${what}: SKIPPED: $
 export const progressLine = (result: Result, done: number, total: number): string =>
     `[${done}/${total}] ${result.job.name}: ${verdictOf(result)} in ${result.seconds.toFixed(0)} s`;
 
-/** The first failures of TAP, or else the end of the output. It is quoted, so that its results do not count twice. */
+/** The first failures of TAP, or else the end of the output, as after a hang. It is quoted, so that its results do not count twice. */
 export function excerptOf({ job, output }: Result, linesMax: number): string {
-    const failures = output.match(/^ *not ok .*(?:\n(?! *(?:not ok |ok |# Subtest)).*){0,40}/gm);
+    const failures = output.match(/^ *not ok (?!- .* did not end in \d+ s$).*(?:\n(?! *(?:not ok |ok |# Subtest)).*){0,40}/gm);
     const lines = failures?.join('\n').split('\n').slice(0, linesMax) ?? output.trimEnd().split('\n').filter((line) => !/^\[\d+\/\d+\] .*: passed in /.test(line)).slice(-linesMax);
     return [`--- ${job.name}`, ...lines.filter((line) => !line.includes(': SKIPPED: ')).map((line) => `| ${line.slice(0, 300)}`)].join('\n');
 }

@@ -69,6 +69,14 @@ test('the queue keeps its order, and fails what hangs or cannot run', async () =
     await assert.rejects(runJobs([job('a', 'true', { after: ['typo'] })], dir), /can never start: a/);
 });
 
+test('the excerpt of a hang shows the failures before it, or else the last output', async () => {
+    const [{ execute }, { excerptOf }] = await Promise.all([load('queue'), load('results')]);
+    // 124 is the status of timeout(1).
+    const excerpt = async (line) => excerptOf(await execute({ name: 'hangs', command: ['sh', '-c', `echo '${line}'; seq 50; exit 124`], timeoutSeconds: 60 }, dir), 10);
+    assert.match(await excerpt('ok 1 - a'), /\| 50\n[^]*did not end in 60 s$/);
+    assert.match(await excerpt('not ok 1 - a'), /^--- hangs\n\| not ok 1 - a\n/);
+});
+
 test('a job is charged for the CPU time of its orphans', async () => {
     const { execute } = await load('queue');
     const script = `pid=$(perl -e '1 while (times)[0] < 0.3' >/dev/null & echo $!); while kill -0 $pid; do sleep 0.2; done`;
