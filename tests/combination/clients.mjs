@@ -21,7 +21,7 @@ const QUIC_IDLE_SECONDS = 4;
 // Ways to write /site/admin/FILE below the open prefix /site.
 const SPELLINGS = ['/admin/', 'admin%2F', 'admin;v=1/', 'x/..;/admin/', 'x%2F..%2Fadmin/'];
 
-// For the report of a hang: if the kernel has no such connection, the HTTP/2 client has missed its end.
+// Over TLS, the HTTP/2 client of Node.js 20 misses a reset that a write meets before earlier data is read. The kernel knows.
 function isDisconnected({ localPort } = {}, port) {
     const hex = (number) => number.toString(16).toUpperCase().padStart(4, '0');
     return localPort !== undefined && !new RegExp(`:${hex(localPort)} \\w+:${hex(port)} 01 `).test(readFileSync('/proc/net/tcp', 'utf8'));
@@ -154,7 +154,7 @@ export class Clients {
         else out.end();
 
         const outcome = await new Promise((done) => {
-            timers.push(setTimeout(done, HANG_MS, 'hung'));
+            timers.push(setTimeout(() => done(isDisconnected(session, request.port) ? 'disconnected' : 'hung'), HANG_MS));
             out.on('error', () => done('aborted')).on('close', () => response.status ?? done('aborted'));
             out.on('response', (head) => {
                 const stream = request.h2 ? out : head;
@@ -169,10 +169,8 @@ export class Clients {
             });
         });
         timers.forEach(clearTimeout);
-        if (outcome === 'hung') {
-            request.isDisconnected = isDisconnected(session, request.port);
-            leave();
-        }
+        if (outcome === 'hung') leave();
+        if (outcome === 'disconnected') session.destroy();
         return { outcome, response: { ...response, body: Buffer.concat(chunks) } };
     }
 

@@ -55,7 +55,7 @@ export function checkUpstreamBody({ method, headers }, body) {
     if (name && method !== 'GET' && !body.equals(content(name))) fault('the upstream gets a wrong body that looks whole', { length: body.length, headers });
 }
 
-// outcome is "whole", "aborted" or "hung". route is the one that was stored when the request began.
+// outcome is "whole", "aborted", "disconnected" or "hung". route is the one that was stored when the request began.
 export function checkExchange({ request, route, outcome, response }) {
     const { status, headers = {}, body } = response;
     const broken = (invariant) => fault(invariant, { modules: route?.modules, status, length: body.length, start: body.toString('latin1', 0, 60), headers, request, route });
