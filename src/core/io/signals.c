@@ -46,6 +46,13 @@ void signals_stop(struct signals *s)
     uv_close((uv_handle_t *)&s->uv, on_closed);
 }
 
+void signals_stop_and_ignore(struct signals *s)
+{
+    const int signum = s->uv.signum;
+    signals_stop(s);
+    (void)signal(signum, SIG_IGN);
+}
+
 void signals_ignore_operator(void)
 {
     static const int ignored[] = {SIGINT, SIGQUIT, SIGHUP, SIGUSR1, SIGUSR2, SIGPIPE};

@@ -583,9 +583,6 @@ static void finish(struct worker *w)
     timeout_finish(&w->drain);
     timeout_finish(&w->sampling);
     timeout_finish(&w->shutdown_delay);
-    signals_stop(w->term);
-    signals_stop(w->retire);
-    signals_stop(w->reopen);
     worker_udp_destroy(w->udp);
     w->udp = NULL;
     tcp_server_destroy(w->tcp);
@@ -616,6 +613,9 @@ static void finish(struct worker *w)
     scoreboard_unmap(w->scoreboard);
     node_job_failures_share(NULL);
     node_segment_unmap(w->node);
+    /* Last, so that a late signal cannot end the worker before it has written its access log. */
+    for (size_t i = 0; i < ARRAY_LEN(w->signals); i++)
+        signals_stop_and_ignore(w->signals[i]);
     loop_destroy(w->loop);
 }
 
@@ -665,11 +665,11 @@ int worker_run(struct launch *l, const struct launch_child *identity)
     timeout_init(&w.recycle_timer, w.loop, on_recycle_timeout);
     timeout_init(&w.drain, w.loop, on_drain);
     timeout_init(&w.shutdown_delay, w.loop, on_shutdown_delay);
-    w.term = signals_watch(w.loop, SIGTERM, on_term, &w);
-    w.retire = signals_watch(w.loop, LAUNCH_SIGNAL_RETIRE, on_retire, &w);
-    struct signals *abort_signal = signals_watch(w.loop, WORKER_SIGNAL_ABORT, on_abort, &w);
-    struct signals *long_drain = signals_watch(w.loop, WORKER_SIGNAL_LONG_DRAIN, on_retire, &w);
-    w.reopen = signals_watch(w.loop, LAUNCH_SIGNAL_REOPEN, on_reopen, &w);
+    w.signals[0] = signals_watch(w.loop, SIGTERM, on_term, &w);
+    w.signals[1] = signals_watch(w.loop, LAUNCH_SIGNAL_RETIRE, on_retire, &w);
+    w.signals[2] = signals_watch(w.loop, WORKER_SIGNAL_ABORT, on_abort, &w);
+    w.signals[3] = signals_watch(w.loop, WORKER_SIGNAL_LONG_DRAIN, on_retire, &w);
+    w.signals[4] = signals_watch(w.loop, LAUNCH_SIGNAL_REOPEN, on_reopen, &w);
     if (offline_is_on)
         worker_offline_open(&w, on_any_request);
     worker_descriptors_open(&w);
@@ -684,8 +684,6 @@ int worker_run(struct launch *l, const struct launch_child *identity)
     open_replica(&w);
     loop_run(w.loop);
     offline_mode_exit(EXIT_SUCCESS);
-    signals_stop(abort_signal);
-    signals_stop(long_drain);
     finish(&w);
     return EXIT_SUCCESS;
 }

@@ -66,9 +66,7 @@ struct worker {
     struct timeout recycle_timer;
     struct timeout drain;
     struct timeout shutdown_delay;
-    struct signals *term;
-    struct signals *retire;
-    struct signals *reopen;
+    struct signals *signals[5];
     struct proxy_header *global_headers;
     const char **tags;
     bool serving;

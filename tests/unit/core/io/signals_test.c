@@ -43,6 +43,15 @@ static void test_stopped_before_it_is_delivered(void **state)
     assert_int_equal(s.calls, 0);
 }
 
+static void test_stopped_and_ignored(void **state)
+{
+    (void)state;
+    struct seen s = {0};
+    signals_stop_and_ignore(signals_watch(loop, SIGALRM, on_signal, &s));
+    const sighandler_t action = signal(SIGALRM, SIG_DFL);
+    assert_true(action == SIG_IGN);
+}
+
 static void test_does_not_keep_the_loop(void **state)
 {
     (void)state;
@@ -72,6 +81,7 @@ int main(void)
 #define T(name) cmocka_unit_test_setup_teardown(name, peer_loop_setup, peer_loop_teardown)
         T(test_arrives_on_the_loop),
         T(test_stopped_before_it_is_delivered),
+        T(test_stopped_and_ignored),
         T(test_does_not_keep_the_loop),
         T(test_ignored),
 #undef T
