@@ -368,6 +368,8 @@ struct script_stream_ops {
     /* Returns false if there is no memory for the exchange's bodies and extra more bytes. May be
      * NULL. */
     bool (*hold_body)(void *user, size_t extra);
+    /* Returns body_budget_request.is_admitted for a body that a module reads. May be NULL. */
+    bool (*is_body_admitted)(void *user);
     /* Fails the request, because the body budget has rejected its body, or evicted it as slow. May
      * be NULL. */
     void (*reject_body)(void *user, bool is_slow);
@@ -744,6 +746,9 @@ void script_finish_begin(struct script_run *r, struct str outcome, void (*releas
 
 /* Returns true if the run has no timer, fetch or other work that may still call its modules. */
 bool script_run_is_idle(const struct script_run *r);
+
+/* Returns true if the current call has read the request body, and keeps its memory until it ends. */
+bool script_run_holds_body(const struct script_run *r);
 
 /* Returns the time that the run has spent in JavaScript. */
 uint64_t script_run_cpu_ns(const struct script_run *r);

@@ -266,7 +266,12 @@ static enum body_budget_state reserve_in(struct share *s, struct body_claim *c,
 {
     if (is_first_in_line(s, c) && try_reserve(s, c, q->size))
         return BODY_BUDGET_GRANTED;
-    if (q->size_after_wait > 0 && has_queue_space(s, c)) {
+    if (q->is_admitted && fits_budget(s->budget, c, q->size) &&
+        fits_share(s, c, q->size, TAKE_PERCENT)) {
+        assign(c, s, q->size);
+        return BODY_BUDGET_GRANTED;
+    }
+    if (!q->is_admitted && q->size_after_wait > 0 && has_queue_space(s, c)) {
         enqueue(s, c, q->size_after_wait);
         return BODY_BUDGET_WAITING;
     }

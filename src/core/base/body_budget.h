@@ -39,6 +39,9 @@ struct body_budget_request {
     size_t size;
     bool is_large;  /* treat it as large, whatever its size: it may grow much further */
     bool is_upload; /* a client fills it, until body_budget_set(): see body_budget_progress() */
+    /* Its request holds another claim, which it would wait for. Instead of waiting, it gets the
+     * share of body_budget_take(). */
+    bool is_admitted;
     size_t size_after_wait; /* what it gets if it has to wait; at least size. 0: it cannot wait */
     /* Called when a wait ends or the claim is evicted. It must not call the budget. */
     void (*wake)(void *user);

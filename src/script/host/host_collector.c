@@ -144,6 +144,12 @@ static bool may_wait(const struct script_run *r)
     return r->received.claim == NULL && r->values.size == 0 && (r->x == NULL || r->x->depth == 0);
 }
 
+static bool is_admitted(const struct script_exchange *x)
+{
+    return x != NULL && x->stream_ops != NULL && x->stream_ops->is_body_admitted != NULL &&
+           x->stream_ops->is_body_admitted(x->stream_user);
+}
+
 static void begin_wait(struct host_collector *c)
 {
     const struct script_vm *vm = c->run->vm;
@@ -165,6 +171,7 @@ static enum body_budget_state grow(struct host_collector *c)
         .size_after_wait = host->body_wait_ms > 0 ? claim_size(c, later) : 0,
         .is_large = body_growth_is_large(&c->body),
         .is_upload = c->is_upload,
+        .is_admitted = is_admitted(r->x),
         .wake = wake,
         .user = c,
     };

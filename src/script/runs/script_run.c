@@ -786,6 +786,11 @@ bool script_run_is_idle(const struct script_run *r)
     return r->unsettled == 0 && ilist_empty(&r->pending) && !r->x->watches_client;
 }
 
+bool script_run_holds_body(const struct script_run *r)
+{
+    return r->received.claim != NULL;
+}
+
 uint64_t script_run_cpu_ns(const struct script_run *r)
 {
     return r->meter.all_ns;

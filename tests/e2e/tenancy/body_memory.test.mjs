@@ -59,6 +59,14 @@ const MODULES = {
                return new Response(response.body);
            } };`,
     relay: 'export default { fetch: async (request) => new Response(String((await (await fetch(request)).text()).length)) };',
+    response: 'export const responseModifier = async (ctx) => { await ctx.upstream().readBody(); };',
+    outerResponse: 'export const responseModifier = async (ctx) => { await ctx.upstream().readBody(); };',
+    pass: `import { middleware } from 'dgate';
+           export default middleware((request, next) => next(request));`,
+    passRead: `import { middleware } from 'dgate';
+               export default middleware(async (request, next) => next(new Request(request, { body: await request.arrayBuffer() })));`,
+    passResponse: `import { middleware } from 'dgate';
+                   export default middleware(async (request, next) => new Response(await (await next(request)).arrayBuffer()));`,
     watch: `export const responseModifier = (ctx) => ctx.upstream().watchEvents({ member: 'usage', only: ['usage'], onEvent: (e) => console.log('used', e.usage.n) });`,
 };
 
@@ -175,6 +183,32 @@ describe('the body budget', { concurrency: 3 }, () => {
                 assert.equal(response.statusCode, 200);
                 assert.ok(Buffer.concat(await response.toArray()).equals(Buffer.alloc(sizes[i], 'x')));
             }));
+        }));
+
+    // Two copies are more than the share, so the second one would wait for the first.
+    for (const [modules, size] of [
+        [['inspect', 'pass', 'both'], 4.5],
+        [['passRead', 'inspect'], 4.5],
+        [['outerResponse', 'pass', 'response'], 4.5],
+        [['passResponse', 'response'], 7.98],
+    ]) {
+        test(`a request does not wait for its own memory across middleware: ${modules.join(', ')}`, () =>
+            withRoutes(modules, { body_wait_ms: 1000 }, echo, async (g) => {
+                await g.put('route', { name: 'chain', namespace: 'a', paths: ['/chain'], methods: ['*'], modules, service: 'up' });
+                const bytes = Math.floor(size * MIB);
+                const response = await post(g, '/chain', bytes);
+                assert.deepEqual([response.status, response.text.length, await shortages(g, 'waited')], [200, bytes, 0]);
+            }));
+    }
+
+    test('an upload waits for memory behind middleware that streams it', () =>
+        withRoutes(['read', 'pass', 'inspect'], {}, echo, async (g) => {
+            await g.put('route', { name: 'chain', namespace: 'a', paths: ['/chain'], methods: ['*'], modules: ['pass', 'inspect'], service: 'up' });
+            const release = await fill(g);
+            const response = post(g, '/chain', SIZE);
+            await counted(g, 'waited', 1);
+            release();
+            assert.equal((await response).text.length, SIZE);
         }));
 
     test('HTTP/2 uploads of unknown length count with their windows, and wait in turn', () =>

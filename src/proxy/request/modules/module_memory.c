@@ -4,6 +4,7 @@
 #include "proxy/catalog/catalog_route.h"
 #include "proxy/request/modules/module_call.h"
 #include "proxy/request/modules/module_events.h"
+#include "proxy/request/modules/module_next.h"
 #include "proxy/request/proxy_error.h"
 
 enum { RETRY_AFTER_S = 2 };
@@ -51,6 +52,36 @@ static size_t claim_size(const struct proxy_request *r, const struct body_growth
     return total < capacity ? total : capacity;
 }
 
+static bool has_claim(const struct proxy_request *r)
+{
+    return (r->modules != NULL && r->modules->claim != NULL) ||
+           (r->run != NULL && script_run_holds_body(r->run));
+}
+
+static const struct proxy_request *outer_of(const struct proxy_request *r)
+{
+    return r->is_inner ? *r->outer : NULL;
+}
+
+static const struct proxy_request *inner_of(const struct proxy_request *r)
+{
+    return r->has_inner ? module_next_inner(r) : NULL;
+}
+
+bool module_memory_is_admitted(void *request)
+{
+    const struct proxy_request *r = request;
+    for (const struct proxy_request *o = outer_of(r); o != NULL; o = outer_of(o)) {
+        if (has_claim(o))
+            return true;
+    }
+    for (const struct proxy_request *i = inner_of(r); i != NULL; i = inner_of(i)) {
+        if (has_claim(i))
+            return true;
+    }
+    return false;
+}
+
 static enum body_budget_state grow(struct proxy_request *r, const struct body_growth *body)
 {
     const struct proxy_options *o = &r->proxy->options;
@@ -65,6 +96,7 @@ static enum body_budget_state grow(struct proxy_request *r, const struct body_gr
         .size_after_wait = o->body_wait_ms > 0 ? claim_size(r, body, later) : 0,
         .is_large = body_growth_is_large(body),
         .is_upload = is_upload,
+        .is_admitted = module_memory_is_admitted(r),
         .wake = wake,
         .user = r,
     };

@@ -24,6 +24,9 @@ size_t module_memory_window(const struct proxy_request *r, const struct body_gro
 /* Ends a reservation or a wait, and counts the bodies that the request holds now. */
 void module_memory_settle(struct proxy_request *r);
 
+/* script_stream_ops.is_body_admitted: returns true if an outer or inner request holds memory. */
+bool module_memory_is_admitted(void *request);
+
 /* script_stream_ops.hold_body */
 bool module_memory_hold(void *request, size_t extra);
 

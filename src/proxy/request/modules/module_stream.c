@@ -214,6 +214,7 @@ const struct script_stream_ops module_stream_flow = {
     .remove_credentials = module_credential_remove,
     .claim_header = module_headers_claim,
     .hold_body = module_memory_hold,
+    .is_body_admitted = module_memory_is_admitted,
     .reject_body = reject_body,
     .connect_websocket = module_websocket_connect,
     .report_websocket = module_websocket_report,

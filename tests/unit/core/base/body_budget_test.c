@@ -76,6 +76,19 @@ static void test_shares_and_queue(void **state)
     assert_int_equal(reserve(39, "c", BODY_BUDGET_FREE + 1), BODY_BUDGET_WAITING);
 }
 
+static void test_admitted_claim_does_not_wait(void **state)
+{
+    (void)state;
+    const struct body_budget_request q = {
+        .ns = STR("a"), .size = 4 * MIB, .size_after_wait = 4 * MIB, .is_admitted = true};
+    fill();
+    assert_int_equal(reserve(4, "a", 2 * MIB), BODY_BUDGET_WAITING);
+    assert_int_equal(body_budget_reserve(budget, &holders[5].claim, &q), BODY_BUDGET_GRANTED);
+    assert_int_equal(body_budget_reserve(budget, &holders[6].claim, &q), BODY_BUDGET_REJECTED);
+    assert_int_equal(body_budget_stats(budget).used, 12 * MIB);
+    assert_int_equal(body_budget_stats(budget).rejected, 1);
+}
+
 static void test_one_claim_finishes(void **state)
 {
     (void)state;
@@ -137,6 +150,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_shares_and_queue, create, destroy),
+        cmocka_unit_test_setup_teardown(test_admitted_claim_does_not_wait, create, destroy),
         cmocka_unit_test_setup_teardown(test_one_claim_finishes, create, destroy),
         cmocka_unit_test_setup_teardown(test_slow_uploads, create, destroy),
         cmocka_unit_test_setup_teardown(test_random_use_stays_within_capacity, create, destroy),
