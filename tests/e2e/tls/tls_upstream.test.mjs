@@ -1,5 +1,6 @@
 // https and wss upstreams.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import https from 'node:https';
 import net from 'node:net';
@@ -73,6 +74,17 @@ test('concurrent requests with TLS on both sides each get their own bytes', asyn
         await routeTo(gateway, `https://localhost:${port}`);
         const tlsPort = await tlsPortOf(gateway);
         const agent = new https.Agent({ keepAlive: true, ca: ca.cert });
+        // Connects one by one. All 80 handshakes at once keep this process busy, and the last may miss connectTimeout.
+        server.keepAliveTimeout = 0;
+        const opened = [];
+        for (let i = 0; i < 40; i++) {
+            const upload = https.request(`https://localhost:${tlsPort}/`, { method: 'POST', agent });
+            upload.write('x');
+            const [response] = await once(upload, 'response');
+            opened.push({ upload, body: response.toArray() });
+        }
+        for (const { upload } of opened) upload.end();
+        for (const { body } of opened) assert.equal((await body).join(''), 'x');
         // Small records are batched with those of other connections. Large ones are not.
         const sizes = [1, 300, 3900, 4096, 20000];
         await Promise.all(Array.from({ length: 40 }, async (_, client) => {
