@@ -402,6 +402,12 @@ bool script_run_is_idle(const struct script_run *r)
     return true;
 }
 
+bool script_run_holds_body(const struct script_run *r)
+{
+    (void)r;
+    return false;
+}
+
 uint64_t script_run_cpu_ns(const struct script_run *r)
 {
     (void)r;
