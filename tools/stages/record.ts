@@ -1,6 +1,7 @@
 // The committed record of the release check: the latest result of each stage, and whether it still counts.
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { DIFFERENCES } from '../testing/differences';
 import { changedSince, git, gitPaths } from '../testing/git';
 import type { Skip } from '../testing/results';
 import { isCoverable, type Stage, type Table } from './stage';
@@ -61,7 +62,8 @@ export class Checkout {
     readonly #files: string[][] = gitPaths('ls-tree', '-r', this.commit).map((line) => line.split('\t'));
 
     inputsOf({ ignores, tests }: Stage): string {
-        const isOthersTest = (path: string): boolean => path.endsWith('.test.mjs') && tests?.every((folder) => !path.startsWith(`tests/${folder}/`)) === true;
+        const isTest = (path: string): boolean => path.endsWith('.test.mjs') || path === DIFFERENCES;
+        const isOthersTest = (path: string): boolean => isTest(path) && tests?.every((folder) => !path.startsWith(`tests/${folder}/`)) === true;
         return hashOf(this.#files.filter(([, path]) => path !== RECORD && !ignores?.test(path) && !isOthersTest(path)));
     }
 

@@ -26,7 +26,7 @@ export interface Stage extends Step {
     needs?: string[];
     /** Tracked files that cannot change its result. */
     ignores?: RegExp;
-    /** It runs only the *.test.mjs files of these folders in tests/, so it ignores the others. Default: all. */
+    /** It runs only the *.test.mjs files and expected differences of these folders in tests/, so it ignores the others. Default: all. */
     tests?: string[];
     /** Marks a random search, which gets this as $SEED. Its pass counts from any commit since the release candidate. */
     seed?: number;

@@ -164,13 +164,15 @@ test('a pass counts for its inputs, and that of a random search since the candid
 });
 
 test('an edited test file outdates only the stages that may run it', () => {
-    const { cwd, run, commit } = repository({ stages: [step('any'), step('none', 'true', { tests: [] }), step('http', 'true', { tests: ['http'] }), step('http3', 'true', { tests: ['http3'] })] });
-    mkdirSync(join(cwd, 'tests/http3'));
+    const { cwd, run, commit } = repository({ stages: [step('any'), step('none', 'true', { tests: [] }), ...['http', 'http3', 'mixed'].map((name) => step(name, 'true', { tests: [name] }))] });
+    for (const name of ['http3', 'mixed']) mkdirSync(join(cwd, 'tests', name));
     run();
     commit({ 'tests/http3/a.test.mjs': 'x' });
     assert.equal(run().outcome, 'any http3 => passed');
+    commit({ 'tests/mixed/differences.txt': 'x' });
+    assert.equal(run().outcome, 'any mixed => passed');
     commit({ 'tests/http3/helper.mjs': 'x' });
-    assert.equal(run().outcome, 'any none http http3 => passed');
+    assert.equal(run().outcome, 'any none http http3 mixed => passed');
 });
 
 test('bad input, an edited record and an uncommitted change record nothing', () => {
