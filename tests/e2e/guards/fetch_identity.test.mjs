@@ -79,9 +79,12 @@ function echo({ url, headers }, response) {
     response.end(JSON.stringify({ url, certificate: headers['client-cert'], ...Object.fromEntries(names.map((name) => [name, headers[`x-${name}`]])) }));
 }
 
+// A gateway compiles all its modules before it is ready, so it gets only those that the test names.
+const modulesIn = (config) => Object.entries(SOURCES).filter(([name]) => JSON.stringify(config).includes(`"${name}"`)).map(([name, payloadRaw]) => ({ name, payloadRaw }));
+
 const withRoutes = (routes, use, more = () => ({})) => withUpstream(echo, (url) => withGateway({
     workers: 1,
-    modules: Object.entries(SOURCES).map(([name, payloadRaw]) => ({ name, payloadRaw })),
+    modules: modulesIn([routes, more(url)]),
     services: [{ name: 'app', urls: [url] }],
     secrets: [{ name: 'token', data: 'secret' }],
     routes: Object.entries(routes).map(([name, fields]) => ({ name, paths: [`/${name}`], ...fields })),
