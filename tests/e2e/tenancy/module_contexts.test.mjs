@@ -1,7 +1,7 @@
 // Namespaces share a worker's memory: context eviction, and the release of a leaking context.
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { until, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { SANITIZED, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { addNamespace, getIn, metric } from '../lib/namespaces.mjs';
 
 // Counts its requests. ?keep=N retains N MiB; ?wait=URL fetches first; ?forever grows within one request.
@@ -91,7 +91,8 @@ test('requests of a released context may finish', () => withGate((gate) => withC
     assert.equal((await waiting).json, 2);
 })));
 
-test('namespaces that exceed the limit together are reset one by one, the largest first', () => {
+// ASan's quarantine of freed memory is as large as this limit, so the worker cannot get below it by resets.
+test('namespaces that exceed the limit together are reset one by one, the largest first', { skip: SANITIZED && 'ASan replaces the allocator' }, () => {
     const all = Array.from({ length: 24 }, (_, i) => `n${i}`);
     return withCounters(['small', ...all], { module_heap_mb: 32 }, async (gateway) => {
         let rounds = 0;
