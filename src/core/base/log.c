@@ -59,13 +59,17 @@ void log_dropped(const char *name, uint64_t lines, const char *why)
 
 static void write_crash(struct str message, const struct log_field *fields, size_t count);
 
-/* Sets O_APPEND, because the access log may be the same file and the two would overwrite each
- * other. This also affects other processes that share the open file. */
 static void set_append_mode(int fd)
 {
     struct stat s;
     if (fstat(fd, &s) == 0 && S_ISREG(s.st_mode))
         (void)fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_APPEND);
+}
+
+void log_use_append_mode(void)
+{
+    set_append_mode(STDOUT_FILENO);
+    set_append_mode(STDERR_FILENO);
 }
 
 void log_start_async(void)
@@ -77,8 +81,6 @@ void log_start_async(void)
                                                .reports_to_self = true};
     if (queue != NULL)
         return;
-    set_append_mode(STDOUT_FILENO);
-    set_append_mode(STDERR_FILENO);
     queue = line_queue_create(&options);
     (void)atexit(log_flush);
     tzset(); /* the first gmtime_r() would allocate for this */

@@ -25,9 +25,13 @@ struct log_setup {
 /* Applies the settings to the whole process. The defaults are info, text, and no process name. */
 void log_configure(const struct log_setup *setup);
 
+/* Sets O_APPEND on standard output and error if they are regular files, because the access log may
+ * be the same file. Every process that shares the open file gets the flag, so only the supervisor
+ * calls this. The output of an upgrade's check has a fixed size, and cannot be appended to. */
+void log_use_append_mode(void);
+
 /* Routes lines for standard output through a queue (core/base/line_queue.h), which is flushed
- * briefly on exit or crash. Regular files are switched to append mode, since other processes may
- * write to them. Logging stays synchronous if the thread cannot be created. */
+ * briefly on exit or crash. Logging stays synchronous if the thread cannot be created. */
 void log_start_async(void);
 
 /* Flushes the queue briefly. Call it before exec. */

@@ -222,6 +222,14 @@ test('a configuration that is bad by now stops the upgrade', async () => {
     });
 });
 
+test('the log has the reason if a module stops the upgrade', async () => {
+    await withOwnProgram({}, async (gateway) => {
+        writeFileSync(gateway.file, JSON.stringify({ ...gateway.config, modules: [{ name: 'broken', payloadRaw: 'const = ;' }] }));
+        const log = await upgrade(gateway, /upgrade failed, version \S+ keeps running: .*\n/);
+        assert.match(log, /the new program: .*line 1, column 7: Variable declaration expected/);
+    });
+});
+
 test('an upgrade takes a changed configuration with it', async () => {
     await withUpstream((req, res) => res.end('ok'), async (url) => {
         await withOwnProgram({ proxy: { global_headers: { 'X-Version': 'one' } } }, async (gateway) => {

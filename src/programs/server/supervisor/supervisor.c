@@ -627,6 +627,7 @@ int supervisor_run(const struct supervisor_options *options)
 {
     /* Keep descriptors inherited from the parent away from the children. */
     (void)close_range(STDERR_FILENO + 1, UINT_MAX, CLOSE_RANGE_CLOEXEC);
+    log_use_append_mode();
     log_start_async();
     systemd_notify_begin();
     struct supervisor sv = {.launch = {.config = options->config}, .loop = loop_create()};

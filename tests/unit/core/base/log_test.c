@@ -334,6 +334,7 @@ static int run_async_logger(int fd, void (*end)(void))
     if (pid == 0) {
         (void)dup2(fd, STDOUT_FILENO);
         configure(LOG_INFO, false, NULL);
+        log_use_append_mode();
         log_start_async();
         for (int i = 0; i < ASYNC_LINES; i++)
             log_info("m", "line %d", i);
