@@ -188,6 +188,8 @@ test('what cannot take over is refused and all goes on', async () => {
                 ['#!/bin/sh\necho dgate-upgrade 1000 1001 9.9.9\n', /\(9\.9\.9\) cannot take over from this version: a restart is needed/],
                 ['#!/bin/sh\nif [ "$1" = --upgrade-version ]; then echo dgate-upgrade 1 1 9.9.9; exit 0; fi\necho "$3:1: no such key"; exit 1\n',
                     /the new program: \S+dgate\.json:1: no such key[^]*--check ended with exit status 1/],
+                ['#!/bin/sh\nseq 51\nexit 1\n', /the new program: 50\n.*output may be truncated/],
+                ['#!/bin/sh\nseq -f %01000g 20 | while read -r line; do echo "$line"; done\nexit 1\n', /output may be truncated/],
                 ['#!/bin/sh\nkill -9 $$\n', /ended with signal 9/],
                 ['no program\n', /upgrade failed/],
                 // It passes the checks and cannot be executed then: a script whose interpreter is gone.
@@ -227,6 +229,7 @@ test('the log has the reason if a module stops the upgrade', async () => {
         writeFileSync(gateway.file, JSON.stringify({ ...gateway.config, modules: [{ name: 'broken', payloadRaw: 'const = ;' }] }));
         const log = await upgrade(gateway, /upgrade failed, version \S+ keeps running: .*\n/);
         assert.match(log, /the new program: .*line 1, column 7: Variable declaration expected/);
+        assert.doesNotMatch(log, /output may be truncated/);
     });
 });
 

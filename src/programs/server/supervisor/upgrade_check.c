@@ -135,6 +135,9 @@ static void log_output(const char *text)
         log_error("server", "the new program: %.*s", STR_ARG(str_slice(rest, 0, finish)));
         rest = finish < rest.len ? str_skip(rest, finish + 1) : (struct str){0};
     }
+    /* A log line has up to PIPE_BUF bytes, and is lost whole if it does not fit. */
+    if (rest.len > 0 || strlen(text) > OUTPUT_MAX - PIPE_BUF)
+        log_error("server", "this output may be truncated: run the new program with --check");
 }
 
 static void release(struct upgrade_check *c)
