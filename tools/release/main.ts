@@ -96,6 +96,10 @@ function actionsOf([command, ...operands]: string[]): Action[] {
 
 try {
     const args = process.argv.slice(2);
+    if (args.includes('--help')) {
+        console.log(USAGE);
+        process.exit(0);
+    }
     const isDryRun = args.includes('--dry-run');
     for (const { description, run } of actionsOf(args.filter((arg) => arg !== '--dry-run'))) {
         console.log(`release: ${isDryRun ? 'would ' : ''}${description}`);

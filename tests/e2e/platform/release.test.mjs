@@ -48,6 +48,8 @@ function withoutEffect(args, status) {
 const rejects = (args, pattern) => assert.match(withoutEffect(args, 1), pattern);
 const dryAndReal = (args) => assert.equal(withoutEffect(`${args} --dry-run`).replaceAll('would ', ''), release(args));
 
+test('--help prints the usage, and changes nothing', () => assert.match(withoutEffect('version 99.0.0 --help'), /^usage: /));
+
 test('bad input changes nothing', () => {
     for (const version of ['v99.0.0', '99.01.0']) rejects(`version ${version}`, /use three numbers/);
     for (const version of [OLD, '0.0.10']) rejects(`version ${version}`, /use one above/);
