@@ -82,14 +82,17 @@ function echo({ url, headers }, response) {
 // A gateway compiles all its modules before it is ready, so it gets only those that the test names.
 const modulesIn = (config) => Object.entries(SOURCES).filter(([name]) => JSON.stringify(config).includes(`"${name}"`)).map(([name, payloadRaw]) => ({ name, payloadRaw }));
 
-const withRoutes = (routes, use, more = () => ({})) => withUpstream(echo, (url) => withGateway({
-    workers: 1,
-    modules: modulesIn([routes, more(url)]),
-    services: [{ name: 'app', urls: [url] }],
-    secrets: [{ name: 'token', data: 'secret' }],
-    routes: Object.entries(routes).map(([name, fields]) => ({ name, paths: [`/${name}`], ...fields })),
-    ...more(url),
-}, use));
+const withRoutes = (routes, use, more = () => ({})) => withUpstream(echo, (url) => {
+    const extra = more(url);
+    return withGateway({
+        workers: 1,
+        modules: modulesIn([routes, extra]),
+        services: [{ name: 'app', urls: [url] }],
+        secrets: [{ name: 'token', data: 'secret' }],
+        routes: Object.entries(routes).map(([name, fields]) => ({ name, paths: [`/${name}`], ...fields })),
+        ...extra,
+    }, use);
+});
 
 const ANONYMOUS = { url: '/v2', later: ',', 'forwarded-for': '127.0.0.1' };
 const CREDENTIALS = { key: 'key', secret: 'secret', signed: 'yes' };

@@ -91,7 +91,7 @@ test('requests of a released context may finish', () => withGate((gate) => withC
     assert.equal((await waiting).json, 2);
 })));
 
-// ASan's quarantine of freed memory is as large as this limit, so the worker cannot get below it by resets.
+// ASan's quarantine of freed memory is as large as this limit, so the worker may not get below it by resets.
 test('namespaces that exceed the limit together are reset one by one, the largest first', { skip: SANITIZED && 'ASan replaces the allocator' }, () => {
     const all = Array.from({ length: 24 }, (_, i) => `n${i}`);
     return withCounters(['small', ...all], { module_heap_mb: 32 }, async (gateway) => {
