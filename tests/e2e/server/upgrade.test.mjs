@@ -104,7 +104,7 @@ test('the log says if an upgrade finds the binary that is running', () => withOw
     assert.doesNotMatch(await upgrade(gateway), /has not changed/);
 }));
 
-test('an upgrade under load keeps the process, the state and every request', async () => {
+test('an upgrade under load keeps the process, the state and every request', async (t) => {
     await withUpstream((req, res) => res.end('ok'), async (url, upstream) => {
         upstream.on('upgrade', echoUpgrade);
         await withOwnProgram({ limits: { replace_grace_ms: 4000 } }, async (gateway) => {
@@ -116,7 +116,9 @@ test('an upgrade under load keeps the process, the state and every request', asy
             const before = gateway.children().map((c) => c.pid);
             const tunnel = await openTunnel(gateway.proxyPort);
             const load = new Load(`${gateway.proxyUrl}/`, { check: (a) => a.status === 200 && a.text === 'ok' });
+            t.after(() => load.stop());
             const admin = new Load(`${gateway.adminUrl}/api/v1/route`, { kept: 1, fresh: 1 });
+            t.after(() => admin.stop());
             await load.more(100);
 
             install(gateway, NEXT);
@@ -177,7 +179,7 @@ test('ten upgrades in a row keep the lock of the storage, and open nothing twice
     }, ['sh', '-c', 'exec "$0" "$@" 5</dev/null 7</dev/null 9</dev/null']);
 });
 
-test('what cannot take over is refused and all goes on', async () => {
+test('what cannot take over is refused and all goes on', async (t) => {
     await withUpstream((req, res) => res.end('ok'), async (url) => {
         await withOwnProgram({}, async (gateway) => {
             await addRoute(gateway, url);
@@ -196,6 +198,7 @@ test('what cannot take over is refused and all goes on', async () => {
                 ['#!INTERPRETER\n', /upgrade failed, version \S+ keeps running: \S+dgate-server: /],
             ];
             const load = new Load(`${gateway.proxyUrl}/`);
+            t.after(() => load.stop());
             for (const [text, expected] of rows) {
                 const interpreter = join(gateway.dir, 'interpreter');
                 // Removes itself with the second question, so that the execve() after it fails.
