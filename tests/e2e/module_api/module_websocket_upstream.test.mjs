@@ -109,6 +109,19 @@ test('a retry watches the new connection', async () => {
     socket.close();
 });
 
+for (const [name, service] of Object.entries({ maxConcurrent: { maxConcurrent: 1 }, least_conn: { balance: 'least_conn' } })) {
+    test(`a retry after watchMessages() releases the count of ${name}`, async () => {
+        await gateway.put('service', { name, urls: [server.url, `${server.url}/other`], ...service });
+        await serve(name, watching('{ fromClient: (m) => m + "!" }').replace(/}$/, 'if (!ctx.get("once")) { ctx.set("once", true); ctx.retry(); } }'), { service: name });
+        const socket = await open(`/${name}/a`);
+        assert.equal(await socket.ask('m'), 'm!');
+        if (service.maxConcurrent) await assert.rejects(open(`/${name}/b`), /503/);
+        socket.close();
+        await until('nothing is counted', async () => !/"active":[1-9]/.test((await gateway.admin('GET', '/api/v1/service-health')).text));
+        (await until('it admits the next connection', () => open(`/${name}/c`))).close();
+    });
+}
+
 test('an errorHandler can return a pair after watchMessages()', async () => {
     await serve('rescue', watching('{ fromClient: (m) => m + "!" }').replace(/}$/, 'throw new Error("broken"); }') + `
         export function errorHandler(ctx, error) {

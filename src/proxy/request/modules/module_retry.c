@@ -2,6 +2,7 @@
 
 #include "proxy/catalog/catalog_service.h"
 #include "proxy/request/forward/proxy_attempt.h"
+#include "proxy/request/forward/proxy_balancer.h"
 #include "proxy/request/forward/proxy_endpoint.h"
 #include "proxy/request/forward/proxy_hops.h"
 #include "proxy/request/forward/proxy_upload.h"
@@ -160,6 +161,7 @@ static void discard_attempt(struct proxy_request *r)
 {
     proxy_request_timer_clear(r);
     proxy_attempt_cancel(r);
+    proxy_balancer_end(r); /* a connection that a module's WebSocket has adopted still counts */
     proxy_series_end_attempt(r,
                              r->failure.status != 0 ? r->failure.status : r->response.head.status);
     r->flow.feeds_upstream = false;

@@ -42,7 +42,7 @@ static const char *connect_upstream(struct module_websocket *w, struct websocket
         return "the upstream uses a WebSocket extension: remove the request header "
                "Sec-WebSocket-Extensions";
     websocket_hold(w->upstream = ws);
-    /* The balancer counts the connection until module_websocket_finish(). */
+    /* The balancer counts the connection until module_websocket_finish() or a retry. */
     if (r->attempt.up != NULL)
         websocket_adopt(ws, r->attempt.up);
     else
