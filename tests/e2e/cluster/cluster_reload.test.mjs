@@ -21,8 +21,7 @@ test('with one of three nodes down, reloads lose no request, transfer or quorum'
     const controlAndEtcd = () => nodes.flatMap((node) => pids(node, 'control')).map((pid) => [pid, childrenOf(pid).map((child) => child.pid)]);
     const before = [controlAndEtcd(), (await status(a)).leader_id];
     const open = [await transfers(a), await transfers(b)];
-    const load = new Load((i) => nodes[i % 2].proxyUrl, { kept: 1, fresh: 1, options: { headers: { host: 'x' } } });
-    t.after(() => load.stop());
+    const load = new Load((i) => nodes[i % 2].proxyUrl, { t, kept: 1, fresh: 1, options: { headers: { host: 'x' } } });
 
     const files = { 'http://files': folder(a.dir, 'www') };
     const named = (output) => [...output.matchAll(/node (\w) cannot serve \S+www yet/g)].map((match) => match[1]);

@@ -127,9 +127,7 @@ export class MockCluster {
 
     // Starts steady requests for NAME.test. They end with the test t, also if it fails.
     async loadOn(t, name) {
-        const load = new Load(`http://127.0.0.1:${await this.targetPort()}/`, { kept: 1, fresh: 1, options: { headers: { Host: `${name}.test` } } });
-        t.after(() => load.stop());
-        return load;
+        return new Load(`http://127.0.0.1:${await this.targetPort()}/`, { t, kept: 1, fresh: 1, options: { headers: { Host: `${name}.test` } } });
     }
 
     // Waits until ask() returns that.

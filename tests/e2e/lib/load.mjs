@@ -4,7 +4,8 @@ import { request, until } from './gateway.mjs';
 
 export class Load {
     // url: a string, or a function of the client's number; check(answer): whether it is as it should be.
-    constructor(url, { kept = 4, fresh = 4, check = (answer) => answer.status === 200, options = {} } = {}) {
+    // t: the test with which it ends, also if that fails.
+    constructor(url, { t, kept = 4, fresh = 4, check = (answer) => answer.status === 200, options = {} } = {}) {
         this.url = typeof url === 'function' ? url : () => url;
         this.check = check;
         this.options = options;
@@ -16,6 +17,7 @@ export class Load {
             ...this.agents.map((agent, i) => this.#run(i, agent)),
             ...Array.from({ length: fresh }, (_, i) => this.#run(kept + i, false)),
         ];
+        t?.after(() => this.stop());
     }
 
     async #run(number, agent) {

@@ -99,7 +99,7 @@ test('a change keeps requests, health and sessions, writes nothing, and closes i
         await until('both are checked', async () => (await healthOf(gateway, 'checked')).urls.filter((u) => u.state === 'up').length === 2);
         const changes = async () => (await gateway.admin('GET', '/api/v1/changelog')).json;
         const before = await changes();
-        const load = new Load(`${gateway.proxyUrl}/app/`, { kept: 2, fresh: 0 });
+        const load = new Load(`${gateway.proxyUrl}/app/`, { t, kept: 2, fresh: 0 });
 
         dns.setHosts({ 'app.test': [b.host, c.host], 'h2.test': y.host });
         await hasUrls(gateway, 'app', [b, c]);

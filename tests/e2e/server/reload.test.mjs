@@ -23,13 +23,13 @@ async function addRoute(gateway, url) {
     await gateway.put('route', { name: 'r', paths: ['/*'], methods: ['GET'], service: 's' });
 }
 
-test('a reload under load changes what it should and fails no request', async () => {
+test('a reload under load changes what it should and fails no request', async (t) => {
     await withUpstream((req, res) => res.end('ok'), async (url) => {
         await withGateway({ proxy: { global_headers: { 'X-Version': 'one' } } }, async (gateway) => {
             await addRoute(gateway, url);
             const before = pids(gateway);
-            const load = new Load(`${gateway.proxyUrl}/`, { check: (a) => a.status === 200 && a.text === 'ok' });
-            const admin = new Load(`${gateway.adminUrl}/api/v1/route`, { kept: 1, fresh: 1 });
+            const load = new Load(`${gateway.proxyUrl}/`, { t, check: (a) => a.status === 200 && a.text === 'ok' });
+            const admin = new Load(`${gateway.adminUrl}/api/v1/route`, { t, kept: 1, fresh: 1 });
             await load.more(100);
             await reload(gateway, (c) => {
                 c.proxy.global_headers['X-Version'] = 'two';
@@ -83,7 +83,7 @@ test('writes go on during a reload', async () => {
     });
 });
 
-test('what modules write goes on during a reload', async () => {
+test('what modules write goes on during a reload', async (t) => {
     await withGateway({}, async (gateway) => {
         await gateway.put('collection', { name: 'c', visibility: 'public', type: 'document' });
         await gateway.module('m', `
@@ -95,7 +95,7 @@ test('what modules write goes on during a reload', async () => {
                 ctx.response().send("written");
             };`);
         await gateway.put('route', { name: 'w', paths: ['/w'], methods: ['GET'], modules: ['m'] });
-        const load = new Load((i) => `${gateway.proxyUrl}/w?client=${i}`, { kept: 2, fresh: 2, check: (a) => a.text === 'written' });
+        const load = new Load((i) => `${gateway.proxyUrl}/w?client=${i}`, { t, kept: 2, fresh: 2, check: (a) => a.text === 'written' });
         await load.more(40);
         await reload(gateway, (c) => {
             c.tags = ['two'];
@@ -264,13 +264,13 @@ test('resources of the file are added by the usual rule', async () => {
     });
 });
 
-test('resources that are refused end the reload, not the server', async () => {
+test('resources that are refused end the reload, not the server', async (t) => {
     await withUpstream((req, res) => res.end('ok'), async (url) => {
         await withGateway({ proxy: { global_headers: { 'X-Version': 'one' } } }, async (gateway) => {
             await addRoute(gateway, url);
             const workers = gateway.children('worker').map((c) => c.pid);
-            const load = new Load(`${gateway.proxyUrl}/`);
-            const admin = new Load(`${gateway.adminUrl}/api/v1/route`, { kept: 1, fresh: 1 });
+            const load = new Load(`${gateway.proxyUrl}/`, { t });
+            const admin = new Load(`${gateway.adminUrl}/api/v1/route`, { t, kept: 1, fresh: 1 });
             // Only the state can tell that there is no such service.
             const log = await reload(gateway, (c) => {
                 c.proxy.global_headers['X-Version'] = 'two';

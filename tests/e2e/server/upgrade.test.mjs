@@ -115,10 +115,8 @@ test('an upgrade under load keeps the process, the state and every request', asy
             const pid = gateway.supervisorPid;
             const before = gateway.children().map((c) => c.pid);
             const tunnel = await openTunnel(gateway.proxyPort);
-            const load = new Load(`${gateway.proxyUrl}/`, { check: (a) => a.status === 200 && a.text === 'ok' });
-            t.after(() => load.stop());
-            const admin = new Load(`${gateway.adminUrl}/api/v1/route`, { kept: 1, fresh: 1 });
-            t.after(() => admin.stop());
+            const load = new Load(`${gateway.proxyUrl}/`, { t, check: (a) => a.status === 200 && a.text === 'ok' });
+            const admin = new Load(`${gateway.adminUrl}/api/v1/route`, { t, kept: 1, fresh: 1 });
             await load.more(100);
 
             install(gateway, NEXT);
@@ -192,13 +190,14 @@ test('what cannot take over is refused and all goes on', async (t) => {
                     /the new program: \S+dgate\.json:1: no such key[^]*--check ended with exit status 1/],
                 ['#!/bin/sh\nseq 51\nexit 1\n', /the new program: 50\n.*output may be truncated/],
                 ['#!/bin/sh\nseq -f %01000g 20 | while read -r line; do echo "$line"; done\nexit 1\n', /output may be truncated/],
+                ['#!/bin/sh\nseq -f %01000g 20 | dd bs=64k iflag=fullblock status=none\nexit 1\n', /the new program: 0+1\n[^]*output may be truncated/],
+                ['#!/bin/sh\nseq -f %01000g 15\nexit 1\n', /the new program: 0+15\n(?![^]*truncated)/],
                 ['#!/bin/sh\nkill -9 $$\n', /ended with signal 9/],
                 ['no program\n', /upgrade failed/],
                 // It passes the checks and cannot be executed then: a script whose interpreter is gone.
                 ['#!INTERPRETER\n', /upgrade failed, version \S+ keeps running: \S+dgate-server: /],
             ];
-            const load = new Load(`${gateway.proxyUrl}/`);
-            t.after(() => load.stop());
+            const load = new Load(`${gateway.proxyUrl}/`, { t });
             for (const [text, expected] of rows) {
                 const interpreter = join(gateway.dir, 'interpreter');
                 // Removes itself with the second question, so that the execve() after it fails.

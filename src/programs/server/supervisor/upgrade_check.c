@@ -28,7 +28,9 @@
 enum {
     VERSION_MS = 10000,
     CHECK_MS = 60000, /* --check compiles the file's modules */
-    OUTPUT_MAX = 16 * 1024,
+    OUTPUT_MAX = 16 * 1024, /* what is read */
+    /* A write that does not fit may be lost whole, so the file is much larger. It is sparse. */
+    FILE_MAX = 1024 * 1024,
     LINES_MAX = 50,
 };
 
@@ -135,8 +137,7 @@ static void log_output(const char *text)
         log_error("server", "the new program: %.*s", STR_ARG(str_slice(rest, 0, finish)));
         rest = finish < rest.len ? str_skip(rest, finish + 1) : (struct str){0};
     }
-    /* A log line has up to PIPE_BUF bytes, and is lost whole if it does not fit. */
-    if (rest.len > 0 || strlen(text) > OUTPUT_MAX - PIPE_BUF)
+    if (rest.len > 0 || strlen(text) == OUTPUT_MAX)
         log_error("server", "this output may be truncated: run the new program with --check");
 }
 
@@ -264,7 +265,7 @@ static void on_timeout(struct timeout *t)
 static int create_output(void)
 {
     int fd = memfd_create("dgate-upgrade-output", MFD_CLOEXEC | MFD_ALLOW_SEALING);
-    if (fd >= 0 && (ftruncate(fd, OUTPUT_MAX) != 0 || fcntl(fd, F_ADD_SEALS, F_SEAL_GROW) != 0)) {
+    if (fd >= 0 && (ftruncate(fd, FILE_MAX) != 0 || fcntl(fd, F_ADD_SEALS, F_SEAL_GROW) != 0)) {
         (void)close(fd);
         return -1;
     }
