@@ -28,8 +28,8 @@
 enum {
     VERSION_MS = 10000,
     CHECK_MS = 60000, /* --check compiles the file's modules */
-    OUTPUT_MAX = 16 * 1024, /* what is read */
-    /* A write that does not fit may be lost whole, so the file is much larger. It is sparse. */
+    OUTPUT_MAX = 16 * 1024,
+    /* A write that does not fit may be lost whole, so the sparse file exceeds what is read. */
     FILE_MAX = 1024 * 1024,
     LINES_MAX = 50,
 };
