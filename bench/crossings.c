@@ -162,7 +162,7 @@ struct bench {
     struct script_vm *vm;
     struct model_route route;
     struct model_module module;
-    struct script_program *program;
+    struct route_modules *program;
     enum script_function function;
     bool done;
 };
@@ -227,10 +227,10 @@ static void measure_module(struct bench *b, const char *name, enum script_functi
     };
     const struct model_module *list[] = {&b->module};
     struct err e = {0};
-    if (script_program_create(b->vm, &b->route, list, 1, &b->program, &e) != ERR_OK)
+    if (route_modules_create(b->vm, &b->route, list, 1, &b->program, &e) != ERR_OK)
         fail(e.msg);
     measure(name, one_request, b, 1);
-    script_program_unref(b->program);
+    route_modules_unref(b->program);
     json_decref(b->module.compiled);
     free(b->module.name);
 }

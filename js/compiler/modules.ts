@@ -238,7 +238,7 @@ class Rewriting {
         return this.keepsUnused || this.#used.has(from);
     }
 
-    // The module, and what it has to export (js/runtime/program.ts).
+    // The module, and what it has to export (js/runtime/route_modules.ts).
     #required(name: string, specifier: string): string {
         const wanted = this.#wanted.filter((w) => w.of === name && (w.local === undefined || this.#referenced.has(w.local)));
         const names = wanted.length > 0 ? `,${JSON.stringify([...new Set(wanted.map((w) => w.name))])}` : "";

@@ -12,7 +12,7 @@ import { describe, GatewayError, typeOf } from "./errors";
 import { denialOf, deny, errorStatus, GUARD_HANDLER } from "./guard";
 import { host, Level, Outcome } from "./host";
 import { runPolicyHandler } from "./policy_handlers";
-import type { Program } from "./program";
+import type { RouteModules } from "./route_modules";
 import { requireResponse } from "./program_handlers";
 import { RejectionError } from "./reject";
 import { runDnsProvider, runScheduled } from "./scheduled";
@@ -346,7 +346,7 @@ function park(call: Call): Outcome | string {
 
 // One call from the host. What it returns: a URL, or an Outcome; a failure is told by host.done() before.
 export function run(
-    program: Program,
+    program: RouteModules,
     handle: number,
     slot: number,
     call: number,

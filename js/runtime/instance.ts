@@ -26,7 +26,7 @@ export interface Import {
 // What the host knows of a module before it evaluates the code.
 export interface Definition {
     readonly name: string;
-    readonly version: number; // src/script/programs/script_code.h
+    readonly version: number; // src/script/modules/script_code.h
     readonly imports: readonly Import[];
     readonly isScript: boolean;
     readonly readsBody: boolean; // the upstream's, maybe
@@ -106,7 +106,7 @@ export class Instance {
         this.#background?.leave(program, next);
     }
 
-    // With background timers, wrapper first takes the timer functions (wrap() in src/script/programs/script_program.c).
+    // With background timers, wrapper first takes the timer functions (wrap() in src/script/modules/route_modules.c).
     setCode(url: string, wrapper: Wrapper, mappings: string): void {
         addSource(url, { name: this.definition.name, mappings });
         this.#url = url;

@@ -33,7 +33,7 @@ import { describe, moduleOf } from "./errors";
 import { Headers } from "./fields";
 import { process } from "./node/process";
 import { registry } from "./node/registry";
-import { Program } from "./program";
+import { RouteModules } from "./route_modules";
 import { disconnect, end, isAbortError } from "./request_end";
 import { Request } from "./web/request";
 import { Response } from "./web/response";
@@ -106,43 +106,43 @@ host.install([
         drain();
     },
 
-    function createProgram(isTracked: boolean, number: number, trial: string): Program {
+    function createProgram(isTracked: boolean, number: number, trial: string): RouteModules {
         setCurrent(0);
         if (trial !== "") beginTrial(trial);
-        return new Program(isTracked, number, trial !== "");
+        return new RouteModules(isTracked, number, trial !== "");
     },
 
-    function addModule(p: Program, ...module: Parameters<Program["add"]>): void {
+    function addModule(p: RouteModules, ...module: Parameters<RouteModules["add"]>): void {
         p.add(...module);
     },
 
-    function bindProgram(p: Program): number[] {
+    function bindProgram(p: RouteModules): number[] {
         return p.bind();
     },
 
-    function addCode(p: Program, ...code: Parameters<Program["setCode"]>): void {
+    function addCode(p: RouteModules, ...code: Parameters<RouteModules["setCode"]>): void {
         watchSource(code[2]);
         p.setCode(...code);
     },
 
-    function linkProgram(p: Program, hasService: boolean, handler: string, namespaceEnd: number): number[] | string {
+    function linkProgram(p: RouteModules, hasService: boolean, handler: string, namespaceEnd: number): number[] | string {
         setCurrent(0);
         const linked = p.link(hasService, handler, namespaceEnd);
         drain();
         return linked;
     },
 
-    function startProgram(p: Program, handle: number, call: number): void {
+    function startProgram(p: RouteModules, handle: number, call: number): void {
         beginCall(handle, p.isTracked);
         p.start(handle, call);
         drain();
     },
 
-    function dropProgram(p: Program): void {
+    function dropProgram(p: RouteModules): void {
         p.drop();
     },
 
-    function discardProgram(p: Program): object {
+    function discardProgram(p: RouteModules): object {
         return p.discard();
     },
 

@@ -10,7 +10,7 @@ import type { AnyFunction } from "./exports";
 import { Fields } from "./fields";
 import { host, Outcome, Side } from "./host";
 import { identityText } from "./identity";
-import type { Program } from "./program";
+import type { RouteModules } from "./route_modules";
 
 export interface PolicyHandler {
     readonly name: string;
@@ -269,7 +269,7 @@ class UpstreamRequest {
     }
 }
 
-export function runPolicyHandler(program: Program, handle: number, call: number, text: string): Outcome | string {
+export function runPolicyHandler(program: RouteModules, handle: number, call: number, text: string): Outcome | string {
     const { name, call: handler, options } = program.handler as PolicyHandler;
     if (text === BODY || text.startsWith(",")) return UpstreamRequest.resume(attempts.get(currentRequest()) as UpstreamRequest, call, text);
     const ctx = new Context(handle);

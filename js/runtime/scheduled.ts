@@ -8,7 +8,7 @@ import { describeLine, GatewayError } from "./errors";
 import { scheduledOf, selectedOf, type AnyFunction } from "./exports";
 import { host, Outcome } from "./host";
 import { parseOptions } from "./options";
-import type { Program } from "./program";
+import type { RouteModules } from "./route_modules";
 
 function handlerOf(exports: unknown): AnyFunction {
     const handler = scheduledOf(exports);
@@ -18,7 +18,7 @@ function handlerOf(exports: unknown): AnyFunction {
 
 // event is "TIME CRON". The call ends when all its promises have settled, and fails with the first
 // error.
-export function runScheduled(program: Program, handle: number, call: number, event: string): Outcome {
+export function runScheduled(program: RouteModules, handle: number, call: number, event: string): Outcome {
     let unsettled = 0;
     let failure: string | undefined;
     const release = (): void => {
@@ -47,7 +47,7 @@ export function runScheduled(program: Program, handle: number, call: number, eve
 const CHANGE_MAX = 1000;
 
 // For src/control/acme/acme_dns.c: the change to wait for, or "true" or "false" from propagated().
-function dnsResult(program: Program, name: string, value: unknown): string | undefined {
+function dnsResult(program: RouteModules, name: string, value: unknown): string | undefined {
     if (name === "propagated") return typeof value === "boolean" ? String(value) : undefined;
     if (name !== "present" || typeof value !== "string" || selectedOf(program.firstExports(), "propagated") === undefined) return undefined;
     if (value.length > CHANGE_MAX) throw new GatewayError(`present() returned more than ${CHANGE_MAX} characters`);
@@ -55,7 +55,7 @@ function dnsResult(program: Program, name: string, value: unknown): string | und
 }
 
 // event is the JSON [function, options, record].
-export function runDnsProvider(program: Program, handle: number, call: number, event: string): Outcome {
+export function runDnsProvider(program: RouteModules, handle: number, call: number, event: string): Outcome {
     const [name, options, record] = parseOptions(event) as [string, object, object];
     const result = new Promise((resolve) => {
         const handler = selectedOf(program.firstExports(), name);

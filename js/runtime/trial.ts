@@ -1,4 +1,4 @@
-// Trial load (src/script/programs/script_trial.h): notices when top-level code reaches for something that only a
+// Trial load (src/script/modules/script_trial.h): notices when top-level code reaches for something that only a
 // gateway has. A failure after that proves nothing.
 
 import { host } from "./host";

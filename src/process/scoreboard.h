@@ -24,7 +24,7 @@ enum { SCOREBOARD_ROUTE_SIZE = 256, SCOREBOARD_MODULE_SIZE = 104, SCOREBOARD_FUN
 /* The module code that a worker is running. */
 struct scoreboard_running {
     bool runs;                         /* false: no module is running */
-    uint64_t program;                  /* script_program_fingerprint(); 0: unknown */
+    uint64_t program;                  /* route_modules_fingerprint(); 0: unknown */
     char route[SCOREBOARD_ROUTE_SIZE]; /* "namespace/name" */
     char module[SCOREBOARD_MODULE_SIZE];
     char function[SCOREBOARD_FUNCTION_SIZE];
@@ -60,7 +60,7 @@ struct scoreboard_worker {
 enum {
     SCOREBOARD_READY = 1,
     SCOREBOARD_EXCLUDED, /* a cluster node that should get no traffic */
-    SCOREBOARD_STALLED,  /* one that also rejects it: programs/server/cluster_ops/stall_watch.h */
+    SCOREBOARD_STALLED,  /* one that also rejects it: control/cluster/ops/stall_watch.h */
 };
 
 struct scoreboard {

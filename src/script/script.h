@@ -24,7 +24,7 @@ struct script_http_cache;
 struct script_metrics;
 struct script_vm;
 struct script_bindings;
-struct script_program;
+struct route_modules;
 struct script_log_fields;
 struct script_quotas;
 struct script_rate;
@@ -135,7 +135,7 @@ struct script_call_site {
     struct str route;    /* "": not the code of a program */
     struct str module;   /* "": unknown */
     struct str function; /* "requestHandler", "(top-level code)", ... */
-    uint64_t program;    /* script_program_fingerprint(); 0: none */
+    uint64_t program;    /* route_modules_fingerprint(); 0: none */
     struct str request;  /* request ID; "": none */
     struct str trace;    /* trace ID of the request; "": none */
 };
@@ -570,35 +570,35 @@ void script_vm_note_contention(struct script_vm *vm);
 
 /* Load shedding: returns 0 if the program's namespace accepts another request. Otherwise counts the
  * rejection, and returns the seconds after which the client should retry. */
-uint32_t script_program_admit(const struct script_program *p);
+uint32_t route_modules_admit(const struct route_modules *p);
 
 /* Returns a hash of a route and its modules, which changes when any of them does. Never below 2. */
-uint64_t script_program_fingerprint(const struct model_route *route,
-                                    const struct model_module *const *modules, size_t count);
+uint64_t route_modules_fingerprint(const struct model_route *route,
+                                   const struct model_module *const *modules, size_t count);
 
 /* Links the modules of a route in the route's order, and runs their top-level code within the
  * limits. A module that another listed module imports is a library; the rest form the chain. An
  * error names the module, line and column; its code identifies an exceeded limit
  * (script_limit_of_link_error()). The caller may cache a link error in place of the program.
  * If the compiled form of a sole module has the member "handler", only that export is linked. */
-enum err_code script_program_create(struct script_vm *vm, const struct model_route *route,
-                                    const struct model_module *const *modules, size_t count,
-                                    struct script_program **ret, struct err *e)
+enum err_code route_modules_create(struct script_vm *vm, const struct model_route *route,
+                                   const struct model_module *const *modules, size_t count,
+                                   struct route_modules **ret, struct err *e)
     __attribute__((warn_unused_result));
 /* Maps an error code to the limit that terminated top-level code; SCRIPT_LIMIT_COUNT: none. */
 enum script_limit script_limit_of_link_error(enum err_code rc);
-struct script_program *script_program_ref(struct script_program *p);
+struct route_modules *route_modules_ref(struct route_modules *p);
 
 /* Returns true while top-level code awaits ("await fetch(...)"), at most for the wall limit. The
  * program has no functions until then. */
-bool script_start_is_pending(const struct script_program *p);
+bool script_start_is_pending(const struct route_modules *p);
 
-/* Returns the start error, with a code as in script_program_create(). Returns NULL if the program
+/* Returns the start error, with a code as in route_modules_create(). Returns NULL if the program
  * started or is still starting. */
-const struct err *script_start_error(const struct script_program *p);
+const struct err *script_start_error(const struct route_modules *p);
 
 /* Returns the time of the failure that script_start_error() reports, by now_mono_ns(). */
-uint64_t script_start_failed_ns(const struct script_program *p);
+uint64_t script_start_failed_ns(const struct route_modules *p);
 
 /* A waiter for a program's start. started is called once, after JavaScript has returned. Remove the
  * node to stop waiting. */
@@ -606,30 +606,30 @@ struct script_waiter {
     struct ilist_node node;
     void (*started)(struct script_waiter *w);
 };
-void script_start_wait(struct script_program *p, struct script_waiter *w);
-void script_program_unref(struct script_program *p);
+void script_start_wait(struct route_modules *p, struct script_waiter *w);
+void route_modules_unref(struct route_modules *p);
 
 /* Returns the functions in the chain: bit f stands for enum script_function f. */
-uint32_t script_program_functions(const struct script_program *p);
-static inline bool script_program_has(const struct script_program *p, enum script_function f)
+uint32_t route_modules_functions(const struct route_modules *p);
+static inline bool route_modules_has(const struct route_modules *p, enum script_function f)
 {
-    return ((script_program_functions(p) >> f) & 1) != 0;
+    return ((route_modules_functions(p) >> f) & 1) != 0;
 }
 
 /* Returns the first segment, which the program owns, or NULL if it has no middleware. */
-const struct script_segment *script_program_segments(const struct script_program *p);
+const struct script_segment *route_modules_segments(const struct route_modules *p);
 
 /* Return true if a listed module may read that body. The proxy buffers a request's before the first
  * call, and a response's at the read. */
-bool script_program_reads_request_body(const struct script_program *p);
-bool script_program_reads_response_body(const struct script_program *p);
+bool route_modules_reads_request_body(const struct route_modules *p);
+bool route_modules_reads_response_body(const struct route_modules *p);
 
 /* Returns true if a module cannot wait at the read, so the response is buffered before the call. */
-bool script_program_needs_whole_response(const struct script_program *p);
+bool route_modules_needs_whole_response(const struct route_modules *p);
 
 /* If the validate policy reads JSON request bodies, returns the list of other media types that it
- * lets pass; otherwise NULL. script_program_reads_request_body() does not count that policy. */
-const json_t *script_program_unread_types(const struct script_program *p);
+ * lets pass; otherwise NULL. route_modules_reads_request_body() does not count that policy. */
+const json_t *route_modules_unread_types(const struct route_modules *p);
 
 /* Whether the modules run without a request body that cannot be buffered. It is optional for the
  * validate policy in the mode "report". */
@@ -639,22 +639,22 @@ enum script_body_need {
     SCRIPT_BODY_OPTIONAL,
     SCRIPT_BODY_GUESSED, /* only packages might read it: js/compiler/body_guess.ts */
 };
-enum script_body_need script_program_body_need(const struct script_program *p);
+enum script_body_need route_modules_body_need(const struct route_modules *p);
 
 /* Returns true if the code of a module mentions ctx.retry(). */
-bool script_program_may_retry(const struct script_program *p);
+bool route_modules_may_retry(const struct route_modules *p);
 
 /* Returns true if the code of a module may read the messages of a proxied WebSocket. */
-bool script_program_may_read_messages(const struct script_program *p);
+bool route_modules_may_read_messages(const struct route_modules *p);
 
 /* Returns true if the code of a module may wait for a promise of another request. */
-bool script_program_may_await(const struct script_program *p);
+bool route_modules_may_await(const struct route_modules *p);
 
 /* Returns the maximum body size to buffer for the program's modules. */
-size_t script_program_body_max(const struct script_program *p);
+size_t route_modules_body_max(const struct route_modules *p);
 
 /* Counts a body that exceeded that size. */
-void script_program_count_body_limit(const struct script_program *p);
+void route_modules_count_body_limit(const struct route_modules *p);
 
 enum script_status {
     SCRIPT_OK,
@@ -687,7 +687,7 @@ struct script_outcome {
 typedef void (*script_done_fn)(void *user, const struct script_outcome *outcome);
 
 /* Creates a run: one request's use of a program. Takes a reference to p; borrows x. */
-struct script_run *script_run_create(struct script_program *p, struct script_exchange *x);
+struct script_run *script_run_create(struct route_modules *p, struct script_exchange *x);
 
 /* Removes headers from each request of fetch(), also after a redirect. */
 struct script_fetch_filter {

@@ -1,6 +1,6 @@
 #include <stdlib.h>
 
-#include "core/codec/json/dotenv.h"
+#include "core/codec/text/dotenv.h"
 
 /* Fuzzes .env files: each value is a string, and no name spans lines. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -4,7 +4,7 @@
 #include "config/file/sites/site_hints.h"
 #include "config/file/sites/sites.h"
 #include "core/codec/json/json.h"
-#include "core/codec/json/yaml.h"
+#include "core/codec/yaml/yaml.h"
 
 static void check_names(json_t *document)
 {

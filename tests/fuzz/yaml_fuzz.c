@@ -8,7 +8,7 @@
 #include "core/base/mem.h"
 #include "core/codec/json/json.h"
 #include "core/codec/json/json_document.h"
-#include "core/codec/json/yaml.h"
+#include "core/codec/yaml/yaml.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,5 +1,5 @@
 // A Worker's own globals. All modules of a namespace share the real global object, so the wrapper of its code
-// takes these (scope_of() in src/script/programs/script_program.c).
+// takes these (scope_of() in src/script/modules/route_modules.c).
 
 import { process } from "../node/process";
 import type { Environment, Members } from "./env";

@@ -14,7 +14,7 @@ export interface Location extends Position {
     scriptId: string;
 }
 
-// The first line is that of wrap() in src/script/programs/script_program.c.
+// The first line is that of wrap() in src/script/modules/route_modules.c.
 const LINES_BEFORE = 1;
 
 const isBefore = (a: Position, b: Position): boolean => (a.lineNumber - b.lineNumber || (a.columnNumber ?? 0) - (b.columnNumber ?? 0)) < 0;

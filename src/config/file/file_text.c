@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "core/base/mem.h"
-#include "core/codec/json/text_encoding.h"
+#include "core/codec/text_encoding.h"
 
 enum { CHUNK = 8192 };
 

@@ -3,7 +3,7 @@
 #include "control/admin/admin_response.h"
 #include "control/admin/admin_share.h"
 #include "core/codec/json/json_limit.h"
-#include "core/codec/json/yaml.h"
+#include "core/codec/yaml/yaml.h"
 
 /* Smaller bodies are not counted: the limits on connections and pending changes bound their sum. */
 enum { COUNTED_MIN = 64 * 1024 };

@@ -89,7 +89,7 @@ struct admin_cluster_host {
     json_t *(*admit_node)(void *user, const json_t *query, bool is_local, struct err *e);
     void (*run_operation)(void *user, enum admin_cluster_operation what, const char *name,
                           void (*done)(void *done_user, const struct err *e), void *done_user);
-    /* Same as node_query_send(); programs/server/cluster_ops/cluster_queries.h defines the
+    /* Same as node_query_send(); control/cluster/ops/cluster_queries.h defines the
      * queries. */
     void (*query)(void *user, json_t *query, uint64_t duration_ms, admin_cluster_responses_fn done,
                   void *done_user);
@@ -189,7 +189,7 @@ struct admin_options {
     /* Returns a new array with the state of each listener on this node. May be NULL. */
     json_t *(*listener_status)(void *user);
     /* Same as init_sources_describe() and init_sources_site()
-     * (programs/server/init/init_sources.h). May be NULL. */
+     * (control/file_sync/init_sources.h). May be NULL. */
     json_t *(*source_of)(void *user, struct store_read *read, const struct model_ref *ref);
     json_t *(*site_of)(void *user, const struct model_ref *ref);
     /* PEM chains of proxy.tls and admin.tls; borrowed; NULL or "": none. */

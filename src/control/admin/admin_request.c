@@ -14,7 +14,7 @@
 #include "core/base/utf8.h"
 #include "core/codec/base64.h"
 #include "core/codec/json/json.h"
-#include "core/codec/json/text_encoding.h"
+#include "core/codec/text_encoding.h"
 #include "state/store/store.h"
 
 enum {

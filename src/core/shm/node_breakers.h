@@ -3,7 +3,7 @@
  * that keep hitting limits disable it for their client, for a pause. Each trip in a row doubles the
  * pause.
  *
- * A key identifies the code of a route (script_program_fingerprint()), so a changed module or route
+ * A key identifies the code of a route (route_modules_fingerprint()), so a changed module or route
  * starts clean. Unused entries are evicted when their slot is needed. Times are Unix time. */
 #ifndef CORE_SHM_NODE_BREAKERS_H
 #define CORE_SHM_NODE_BREAKERS_H

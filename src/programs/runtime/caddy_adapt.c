@@ -12,7 +12,7 @@
 
 #include "config/file/file_text.h"
 #include "core/base/mem.h"
-#include "core/codec/json/text_encoding.h"
+#include "core/codec/text_encoding.h"
 
 #define ADVICE                                                                                     \
     "Where Caddy is installed with its plugins, run \"caddy adapt --config Caddyfile > "           \

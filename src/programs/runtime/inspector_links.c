@@ -9,7 +9,7 @@
 
 #include "core/base/ilist.h"
 #include "core/base/mem.h"
-#include "core/codec/json/inspector_frame.h"
+#include "core/codec/inspector/inspector_frame.h"
 #include "core/io/ipc.h"
 #include "core/io/loop.h"
 #include "core/io/poller.h"

@@ -20,7 +20,7 @@
 #include "core/io/poller.h"
 #include "core/io/runtime_program.h"
 #include "programs/runtime/server_mode.h"
-#include "proxy/setup/test_traffic.h"
+#include "proxy/simulation/test_traffic.h"
 
 enum { GATEWAYS_MAX = 32, ADDRESS_SIZE = 108 };
 

@@ -14,8 +14,8 @@
 #include "programs/runtime/offline_gateways.h"
 #include "programs/runtime/selected_modules.h"
 #include "proxy/request/proxy_code.h"
-#include "proxy/setup/http_json.h"
-#include "proxy/setup/test_traffic.h"
+#include "proxy/simulation/http_json.h"
+#include "proxy/simulation/test_traffic.h"
 #include "script/vm/script_clock.h"
 
 extern const char js_tool_test[]; /* NUL-terminated: embedded by cmake/javascript.cmake */

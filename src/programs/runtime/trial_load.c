@@ -14,7 +14,7 @@
 #include "script/compiler/compiler_frame.h"
 #include "script/host/host_bindings.h"
 #include "script/jsc/jsc_library.h"
-#include "script/programs/script_trial.h"
+#include "script/modules/script_trial.h"
 
 enum {
     SOCKET_FD = 4,

@@ -1,4 +1,4 @@
-/* Trial load in dgate-runtime (script/programs/script_trial.h), for "check" and for a server's uploads.
+/* Trial load in dgate-runtime (script/modules/script_trial.h), for "check" and for a server's uploads.
  *
  * A server starts "dgate-runtime --trial-load" with a socket as descriptor 4, and sends frames as to
  * the compiler (script/compiler/compiler.h). The process enters a sandbox without network

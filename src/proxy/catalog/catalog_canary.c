@@ -60,6 +60,6 @@ void catalog_canary_destroy(struct catalog_canary *t)
 {
     if (t == NULL)
         return;
-    script_program_unref(t->program);
+    route_modules_unref(t->program);
     free(t);
 }

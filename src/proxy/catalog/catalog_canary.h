@@ -9,7 +9,7 @@
 
 struct model_module;
 struct model_route;
-struct script_program;
+struct route_modules;
 
 /* The canary modules of a namespace. */
 struct catalog_canaries {
@@ -29,7 +29,7 @@ struct catalog_canary {
     struct verdict_limits limits;
     uint64_t key;        /* canary_settings_key() */
     uint64_t former_key; /* under which an earlier release marks its rollback */
-    struct script_program *program;
+    struct route_modules *program;
     bool link_failed; /* linking failed */
     uint32_t
         request_counts[2]; /* requests since its program started: [0] base version, [1] canary */

@@ -9,7 +9,7 @@
 #include "core/base/time_units.h"
 #include "core/codec/json/json_access.h"
 #include "proxy/catalog/catalog_lookup.h"
-#include "script/programs/script_reload.h"
+#include "script/modules/script_reload.h"
 
 enum { DOUBLINGS_MAX = 6, OPTIONS_MAX = 1024 * 1024 };
 
@@ -23,7 +23,7 @@ void catalog_handler_init(struct catalog_handler *h, enum script_function functi
 
 void catalog_handler_finish(struct catalog_handler *h)
 {
-    struct script_program *program = h->program;
+    struct route_modules *program = h->program;
     ilist_remove(&h->node);
     free(h->ns);
     free(h->link_error);
@@ -32,7 +32,7 @@ void catalog_handler_finish(struct catalog_handler *h)
     h->program = NULL;
     h->identity = 0;
     h->start_retries = 0;
-    script_program_unref(program);
+    route_modules_unref(program);
 }
 
 void catalog_handler_unlink(struct ilist *handlers, struct str ns, struct str module)
@@ -75,9 +75,9 @@ static uint64_t identity_of(const struct catalog_handler *h, const char *ns,
 }
 
 /* Creates or reloads the program. The route may also list the module, with other options. */
-static struct script_program *load(struct catalog_handler *h, struct script_vm *vm,
-                                   const struct model_route *route,
-                                   const struct model_module *stored, struct err *e)
+static struct route_modules *load(struct catalog_handler *h, struct script_vm *vm,
+                                  const struct model_route *route,
+                                  const struct model_module *stored, struct err *e)
 {
     struct model_route plain = *route;
     struct model_module module = *stored;
@@ -87,19 +87,19 @@ static struct script_program *load(struct catalog_handler *h, struct script_vm *
     json_put_str(module.compiled, "handler", script_function_name(h->function));
     if (h->options != NULL)
         json_put_shared(module.compiled, "options", h->options);
-    struct script_program *program =
+    struct route_modules *program =
         h->program != NULL ? script_reload_step(&h->program, &plain, &list, 1) : NULL;
-    if (program == NULL && script_program_create(vm, &plain, &list, 1, &h->program, e) == ERR_OK) {
+    if (program == NULL && route_modules_create(vm, &plain, &list, 1, &h->program, e) == ERR_OK) {
         program = h->program;
-        h->fingerprint = script_program_fingerprint(&plain, &list, 1);
+        h->fingerprint = route_modules_fingerprint(&plain, &list, 1);
         h->identity = identity_of(h, route->ns, stored);
     }
     json_decref(module.compiled);
     return program;
 }
 
-struct script_program *catalog_handler_link(struct catalog_handler *h, struct catalog *c,
-                                            const struct model_route *route, struct err *e)
+struct route_modules *catalog_handler_link(struct catalog_handler *h, struct catalog *c,
+                                           const struct model_route *route, struct err *e)
 {
     if (h->program != NULL ? script_start_error(h->program) != NULL : h->link_error != NULL)
         retry_failed_start(h);
@@ -110,7 +110,7 @@ struct script_program *catalog_handler_link(struct catalog_handler *h, struct ca
         return NULL;
     }
     const struct model_module *module = catalog_lookup_module(c, str_of(route->ns), h->module);
-    struct script_program *program =
+    struct route_modules *program =
         module != NULL ? load(h, catalog_lookup_vm(c), route, module, e) : NULL;
     if (module == NULL)
         (void)err_set(e, ERR_NOT_FOUND, "module %.*s does not exist", STR_ARG(h->module));

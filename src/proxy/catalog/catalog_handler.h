@@ -11,12 +11,12 @@ struct catalog;
 /* Embedded in a policy's config. Read-only outside the catalog. */
 struct catalog_handler {
     enum script_function function;
-    struct str module;              /* its name */
-    json_t *options;                /* may be NULL */
-    struct ilist_node node;         /* in the catalog's handlers, once it was used */
-    char *ns;                       /* likewise */
-    struct script_program *program; /* NULL: not linked */
-    uint64_t fingerprint;           /* of program */
+    struct str module;             /* its name */
+    json_t *options;               /* may be NULL */
+    struct ilist_node node;        /* in the catalog's handlers, once it was used */
+    char *ns;                      /* likewise */
+    struct route_modules *program; /* NULL: not linked */
+    uint64_t fingerprint;          /* of program */
     /* Equal for handlers with the same namespace, function, module code and options. Clients and
      * other namespaces cannot predict it. 0: not linked. */
     uint64_t identity;
@@ -31,8 +31,8 @@ void catalog_handler_init(struct catalog_handler *h, enum script_function functi
 void catalog_handler_finish(struct catalog_handler *h);
 
 /* Returns the program for a request to route, borrowed. On failure, returns NULL and sets e. */
-struct script_program *catalog_handler_link(struct catalog_handler *h, struct catalog *c,
-                                            const struct model_route *route, struct err *e);
+struct route_modules *catalog_handler_link(struct catalog_handler *h, struct catalog *c,
+                                           const struct model_route *route, struct err *e);
 
 /* Drops the programs of the listed handlers that have this namespace and module. Empty: any. */
 void catalog_handler_unlink(struct ilist *handlers, struct str ns, struct str module);

@@ -24,7 +24,7 @@
 #include "proxy/catalog/catalog_limits.h"
 #include "proxy/catalog/catalog_service.h"
 #include "proxy/policy_api/policy.h"
-#include "script/programs/script_reload.h"
+#include "script/modules/script_reload.h"
 
 /* Skips a resource name that is not a valid header value. */
 static void add_header(struct catalog_route *r, struct str name, const char *value)
@@ -308,7 +308,7 @@ static uint64_t fingerprint_of(struct catalog_route *r, const struct model_modul
     size_t count = 0;
     const char *missing = NULL;
     const struct model_module **list = list_modules(r, canary, &count, &missing);
-    const uint64_t fingerprint = script_program_fingerprint(catalog_route_listing(r), list, count);
+    const uint64_t fingerprint = route_modules_fingerprint(catalog_route_listing(r), list, count);
     free(list);
     return fingerprint;
 }
@@ -336,14 +336,14 @@ uint64_t catalog_route_fingerprint(struct catalog_route *r)
 }
 
 static enum err_code link_program(struct catalog_route *r, const struct model_module *canary,
-                                  struct script_vm *vm, struct script_program **ret, struct err *e)
+                                  struct script_vm *vm, struct route_modules **ret, struct err *e)
 {
     size_t count = 0;
     const char *missing = NULL;
     const struct model_module **list = list_modules(r, canary, &count, &missing);
     const enum err_code rc =
         missing != NULL ? err_set(e, ERR_NOT_FOUND, "module %s does not exist", missing)
-                        : script_program_create(vm, catalog_route_listing(r), list, count, ret, e);
+                        : route_modules_create(vm, catalog_route_listing(r), list, count, ret, e);
     free(list);
     return rc;
 }
@@ -362,27 +362,26 @@ static void retry_failed_start(struct catalog_route *r)
     r->start_retries = retries < DOUBLINGS_MAX ? retries + 1 : retries;
 }
 
-static struct script_program *reload_program(struct catalog_route *r,
-                                             const struct model_module *canary,
-                                             struct script_program **program)
+static struct route_modules *reload_program(struct catalog_route *r,
+                                            const struct model_module *canary,
+                                            struct route_modules **program)
 {
     size_t count = 0;
     const char *missing = NULL;
     const struct model_module **list = list_modules(r, canary, &count, &missing);
     assert(missing == NULL); /* deleting a module unlinks its routes */
-    struct script_program *next =
-        script_reload_step(program, catalog_route_listing(r), list, count);
+    struct route_modules *next = script_reload_step(program, catalog_route_listing(r), list, count);
     free(list);
     return next;
 }
 
-struct script_program *catalog_route_link(struct catalog_route *r, struct script_vm *vm,
-                                          struct err *e)
+struct route_modules *catalog_route_link(struct catalog_route *r, struct script_vm *vm,
+                                         struct err *e)
 {
     assert(catalog_route_has_program(r));
     if (r->program != NULL ? script_start_error(r->program) != NULL : r->link_error != NULL)
         retry_failed_start(r);
-    struct script_program *program = r->program;
+    struct route_modules *program = r->program;
     if (program != NULL && script_reload_is_needed(program))
         program = reload_program(r, NULL, &r->program);
     if (program != NULL)
@@ -400,13 +399,13 @@ struct script_program *catalog_route_link(struct catalog_route *r, struct script
     return NULL;
 }
 
-struct script_program *catalog_route_link_canary(struct catalog_route *r, struct catalog_canary *t,
-                                                 struct script_vm *vm, struct err *e)
+struct route_modules *catalog_route_link_canary(struct catalog_route *r, struct catalog_canary *t,
+                                                struct script_vm *vm, struct err *e)
 {
     if (t->link_failed)
         return NULL;
     if (t->program != NULL && script_reload_is_needed(t->program)) {
-        struct script_program *next = reload_program(r, t->module, &t->program);
+        struct route_modules *next = reload_program(r, t->module, &t->program);
         if (next != NULL)
             return next;
     }
@@ -427,7 +426,7 @@ static void unlink_program(struct catalog_route *r)
     catalog_canary_destroy(r->canary);
     r->canary = NULL;
     r->is_canary_resolved = false;
-    script_program_unref(r->program);
+    route_modules_unref(r->program);
     r->program = NULL;
     r->fingerprint = 0;
     free(r->link_error);

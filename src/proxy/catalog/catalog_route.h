@@ -22,7 +22,7 @@ struct node_segment;
 struct path_pattern;
 struct policy;
 struct policy_table;
-struct script_program;
+struct route_modules;
 struct script_vm;
 
 enum { CATALOG_ROUTE_LOOP_TOKEN_SIZE = 32 };
@@ -57,11 +57,11 @@ struct catalog_route {
     const struct catalog_canaries *canaries;
     struct catalog_canary *canary; /* valid if is_canary_resolved; may be NULL */
     bool is_canary_resolved;
-    struct script_program *program; /* NULL until linked, and again after a module changes */
-    uint64_t fingerprint;           /* of its code; 0: not computed since a module changed */
-    struct err *link_error;         /* NULL unless linking failed */
-    uint64_t link_failed_ns;        /* the time of link_error */
-    uint32_t start_retries;         /* since a module changed */
+    struct route_modules *program; /* NULL until linked, and again after a module changes */
+    uint64_t fingerprint;          /* of its code; 0: not computed since a module changed */
+    struct err *link_error;        /* NULL unless linking failed */
+    uint64_t link_failed_ns;       /* the time of link_error */
+    uint32_t start_retries;        /* since a module changed */
     uint32_t pattern_count;
     struct path_pattern **patterns; /* requests borrow their text and their parameter names */
     struct {
@@ -143,8 +143,8 @@ bool catalog_route_has_program(struct catalog_route *r);
 /* Returns the route's program, linking it on first use. The result is borrowed. On failure, returns
  * NULL and sets e; the error is logged once and cached until a module changes. Requires a current
  * route that has a program. */
-struct script_program *catalog_route_link(struct catalog_route *r, struct script_vm *vm,
-                                          struct err *e);
+struct route_modules *catalog_route_link(struct catalog_route *r, struct script_vm *vm,
+                                         struct err *e);
 
 /* Returns the canary of one of the route's modules, or NULL. It is borrowed until a module changes.
  * Requires a current route that has a program. */
@@ -157,10 +157,10 @@ static inline struct catalog_canary *catalog_route_canary(struct catalog_route *
 
 /* Returns the route's program with the canary, linking it on first use. The result is borrowed.
  * Returns NULL if linking or the start has failed; only the first failure sets e. */
-struct script_program *catalog_route_link_canary(struct catalog_route *r, struct catalog_canary *t,
-                                                 struct script_vm *vm, struct err *e);
+struct route_modules *catalog_route_link_canary(struct catalog_route *r, struct catalog_canary *t,
+                                                struct script_vm *vm, struct err *e);
 
-/* Returns the script_program_fingerprint() of the route's current modules. Requires a current route
+/* Returns the route_modules_fingerprint() of the route's current modules. Requires a current route
  * that has a program. */
 uint64_t catalog_route_fingerprint(struct catalog_route *r);
 

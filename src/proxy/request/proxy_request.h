@@ -406,9 +406,9 @@ struct proxy_request {
     struct str stripped_prefix;  /* removed by stripPath or a rewrite; may be empty */
     struct router_param *params; /* copied for modules and policies */
     uint32_t param_count;
-    uint32_t functions;            /* script_program_functions(), once the program has started */
+    uint32_t functions;            /* route_modules_functions(), once the program has started */
     struct proxy_modules *modules; /* NULL: the route runs no modules */
-    struct script_program *program;
+    struct route_modules *program;
     const struct script_segment *segment; /* of program; NULL: it has no middleware */
     struct proxy_request *const *outer;   /* if nested: its parent, which is NULL after its end */
     const struct access_record *inner_record; /* may be NULL */
@@ -500,7 +500,7 @@ static inline bool proxy_request_has_middleware(const struct proxy_request *r)
 /* Returns true if the request's responseModifiers may need the whole body. */
 static inline bool proxy_request_reads_response(const struct proxy_request *r)
 {
-    return script_program_reads_response_body(r->program) && !proxy_request_has_middleware(r);
+    return route_modules_reads_response_body(r->program) && !proxy_request_has_middleware(r);
 }
 
 /* Increments one of the worker's counters. */

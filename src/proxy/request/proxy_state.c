@@ -1,7 +1,7 @@
 #include "proxy/request/proxy_state.h"
 
 #include "proxy/catalog/catalog_route.h"
-#include "script/programs/script_state_fault.h"
+#include "script/modules/script_state_fault.h"
 
 static void describe(struct proxy_failure *f)
 {
@@ -24,7 +24,7 @@ void proxy_state_adjust_failure(const struct proxy_request *r, enum err_code cau
         describe(f);
 }
 
-enum err_code proxy_state_cause(const struct proxy_request *r, const struct script_program *p)
+enum err_code proxy_state_cause(const struct proxy_request *r, const struct route_modules *p)
 {
     return proxy_state_is_missing(r, r->route->model->ns) && script_state_fault_is_set(p)
                ? ERR_UNAVAILABLE

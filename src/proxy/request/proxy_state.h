@@ -16,11 +16,11 @@ static inline bool proxy_state_is_missing(const struct proxy_request *r, const c
 enum proxy_action proxy_state_reject(struct proxy_request *r);
 
 /* Makes a module's failure that response if its cause is ERR_UNAVAILABLE: see
- * script/programs/script_state_fault.h. */
+ * script/modules/script_state_fault.h. */
 void proxy_state_adjust_failure(const struct proxy_request *r, enum err_code cause,
                                 struct proxy_failure *f);
 
 /* Returns the cause of an exception in a call of p. */
-enum err_code proxy_state_cause(const struct proxy_request *r, const struct script_program *p);
+enum err_code proxy_state_cause(const struct proxy_request *r, const struct route_modules *p);
 
 #endif

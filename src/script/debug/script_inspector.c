@@ -11,7 +11,7 @@
 #include "core/base/mem.h"
 #include "core/base/now.h"
 #include "core/base/paused_time.h"
-#include "core/codec/json/inspector_frame.h"
+#include "core/codec/inspector/inspector_frame.h"
 #include "core/codec/json/json.h"
 #include "core/io/ipc.h"
 #include "script/jsc/clock_gettime.h"

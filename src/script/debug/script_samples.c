@@ -11,7 +11,7 @@
 #include "core/codec/json/json_access.h"
 #include "core/codec/mappings.h"
 #include "script/jsc/jsc_sampler.h"
-#include "script/programs/script_code.h"
+#include "script/modules/script_code.h"
 #include "script/vm/realm.h"
 #include "script/vm/script_vm.h"
 

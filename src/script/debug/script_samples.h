@@ -9,7 +9,7 @@ struct json_t;
 struct script_vm;
 
 /* Starts, continues or ends sampling. Returns the samples since the last call as a report of
- * core/codec/json/cpu_profile.h, or NULL if there are none. No JavaScript may be running. */
+ * core/codec/inspector/cpu_profile.h, or NULL if there are none. No JavaScript may be running. */
 struct json_t *script_samples_take(struct script_vm *vm, bool continues);
 
 #endif

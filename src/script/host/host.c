@@ -1,7 +1,7 @@
 #include "script/host/host.h"
 
 #include "script/jsc/jsvalue.h"
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
 #include "script/vm/script_vm.h"
 #include "script/vm/vm_entry.h"
 

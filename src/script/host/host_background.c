@@ -4,13 +4,13 @@
 
 #include "script/host/host_groups.h"
 #include "script/jsc/jsvalue.h"
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
 #include "script/runs/script_background.h"
 #include "script/vm/vm_entry.h"
 
 /* Returns the module that arguments 0 and 1 name, by program number and name, or NULL. */
 static struct script_module *find(JSContextRef ctx, size_t argc, const JSValueRef argv[],
-                                  struct script_program **ret)
+                                  struct route_modules **ret)
 {
     const struct realm *realm = vm_entry_vm()->entry->realm;
     const uint64_t number = (uint64_t)host_number(ctx, argc, argv, 0);
@@ -18,10 +18,10 @@ static struct script_module *find(JSContextRef ctx, size_t argc, const JSValueRe
     size_t len = 0;
     char *name = jsvalue_copy(ctx, host_argument(ctx, argc, argv, 1), &len);
     ilist_for_each (n, &realm->engine->programs) {
-        struct script_program *p = container_of(n, struct script_program, node);
+        struct route_modules *p = container_of(n, struct route_modules, node);
         if (p->number == number && p->realm == realm) {
             *ret = p;
-            module = script_program_find_module(p, (struct str){name, len});
+            module = route_modules_find_module(p, (struct str){name, len});
         }
     }
     free(name);
@@ -31,7 +31,7 @@ static struct script_module *find(JSContextRef ctx, size_t argc, const JSValueRe
 /* backgroundOpen(program, module): its handle */
 static JSValueRef open_background(HOST_PARAMETERS)
 {
-    struct script_program *p = NULL;
+    struct route_modules *p = NULL;
     struct script_module *module = find(ctx, argc, argv, &p);
     if (module == NULL)
         return jsvalue_throw(ctx, exception, "the instance of the module has ended");
@@ -44,7 +44,7 @@ static JSValueRef open_background(HOST_PARAMETERS)
 /* backgroundMove(program, module, handle) */
 static JSValueRef move(HOST_PARAMETERS)
 {
-    struct script_program *p = NULL;
+    struct route_modules *p = NULL;
     struct script_module *module = find(ctx, argc, argv, &p);
     struct script_run *r = script_vm_find(vm_entry_vm(), host_number(ctx, argc, argv, 2));
     if (module != NULL && r != NULL && r->is_background)
@@ -58,7 +58,7 @@ static JSValueRef running(HOST_PARAMETERS)
     const struct vm_entry *e = vm_entry_vm()->entry;
     char text[MODEL_NAME_MAX + STR_DIGITS_MAX + 2];
     const struct script_module *module =
-        e->program != NULL ? script_program_find_module(e->program, e->site.module) : NULL;
+        e->program != NULL ? route_modules_find_module(e->program, e->site.module) : NULL;
     if (module == NULL || !module->has_background)
         return JSValueMakeUndefined(ctx);
     (void)snprintf(text, sizeof(text), "%llu %s", (unsigned long long)e->program->number,

@@ -12,7 +12,7 @@
 #include "script/host/host_message.h"
 #include "script/jsc/jsvalue.h"
 #include "script/limits/script_values.h"
-#include "script/programs/script_module.h"
+#include "script/modules/script_module.h"
 #include "script/vm/script_vm.h"
 
 enum { SNIFF_BYTES = 512 };

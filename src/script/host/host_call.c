@@ -5,8 +5,8 @@
 #include "script/host/host_groups.h"
 #include "script/host/host_outbox.h"
 #include "script/jsc/jsvalue.h"
-#include "script/programs/script_code.h"
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
+#include "script/modules/script_code.h"
 #include "script/runs/script_handover.h"
 #include "script/runs/script_wait_until.h"
 #include "script/vm/vm_entry.h"
@@ -159,7 +159,7 @@ static JSValueRef load(HOST_PARAMETERS)
 static JSValueRef export_fault(HOST_PARAMETERS)
 {
     const struct script_vm *vm = vm_entry_vm();
-    const struct script_program *p = vm->entry->program;
+    const struct route_modules *p = vm->entry->program;
     const double index = host_number(ctx, argc, argv, 0);
     if (vm->host.export_fault == NULL || p == NULL ||
         !(index >= 0 && index < (double)p->module_count))
@@ -180,7 +180,7 @@ static struct script_module *logging_module(const struct vm_entry *e, struct str
 {
     if (e->program == NULL)
         return NULL;
-    return script_program_find_module(e->program, name.len > 0 ? name : e->site.module);
+    return route_modules_find_module(e->program, name.len > 0 ? name : e->site.module);
 }
 
 /* logs(level, module): true if log() should be called. Takes one line from the module's log

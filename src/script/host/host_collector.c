@@ -19,7 +19,7 @@
 #include "script/jsc/heap_ledger.h"
 #include "script/jsc/jsvalue.h"
 #include "script/limits/script_values.h"
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
 #include "script/runs/script_pending.h"
 #include "script/vm/script_vm.h"
 #include "script/vm/vm_entry.h"

@@ -1,15 +1,15 @@
 /* Function constructor binding (docs/internals/design/module-runtime.md). */
 #include "script/host/host_groups.h"
 #include "script/jsc/jsc_private.h"
-#include "script/programs/script_module.h"
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
+#include "script/modules/script_module.h"
 #include "script/vm/vm_entry.h"
 
 static bool is_allowed(const struct vm_entry *e)
 {
     if (e->program == NULL || e->program->startup_ms == 0)
         return false;
-    const struct script_module *m = script_program_find_module(e->program, e->site.module);
+    const struct script_module *m = route_modules_find_module(e->program, e->site.module);
     return m == NULL || m->may_use_function;
 }
 

@@ -2,7 +2,7 @@
  * retry the request, and watch the events of the response. */
 #include "script/host/host_groups.h"
 #include "script/jsc/jsvalue.h"
-#include "script/programs/script_module.h"
+#include "script/modules/script_module.h"
 
 enum {
     SERVICE_NAME_SIZE = 1024,

@@ -15,7 +15,7 @@
 #include "script/jsc/heap_ledger.h"
 #include "script/jsc/jsvalue.h"
 #include "script/limits/script_values.h"
-#include "script/programs/script_module.h"
+#include "script/modules/script_module.h"
 #include "script/vm/vm_entry.h"
 
 /* A body that was accepted at the limit can still get a small patch. */

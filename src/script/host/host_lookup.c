@@ -8,7 +8,7 @@
 #include "http/tcp/tcp_client.h"
 #include "script/host/host_groups.h"
 #include "script/jsc/jsvalue.h"
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
 #include "script/runs/script_pending.h"
 #include "script/vm/script_vm.h"
 

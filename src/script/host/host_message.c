@@ -6,7 +6,7 @@
 #include "script/host/host_groups.h"
 #include "script/host/resource_json.h"
 #include "script/jsc/jsvalue.h"
-#include "script/programs/script_module.h"
+#include "script/modules/script_module.h"
 #include "script/vm/script_vm.h"
 
 enum { PATH_MAX_BYTES = 1024 * 1024, TARGET_MAX = 64 * 1024, QUOTED_MAX = 100 };

@@ -1,7 +1,7 @@
 /* The binding of ctx.reject(). js/runtime/reject.ts validates the arguments. */
 #include "script/host/host_groups.h"
 #include "script/jsc/jsvalue.h"
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
 #include "script/script_metrics.h"
 #include "script/vm/realm.h"
 #include "script/vm/script_vm.h"

@@ -16,7 +16,7 @@
 #include "script/host/host_groups.h"
 #include "script/jsc/jsbytes.h"
 #include "script/jsc/jsvalue.h"
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
 #include "script/runs/script_pending.h"
 #include "script/vm/vm_entry.h"
 

@@ -3,7 +3,7 @@
 #include "core/base/mem.h"
 #include "script/host/host_groups.h"
 #include "script/jsc/jsvalue.h"
-#include "script/programs/script_state_fault.h"
+#include "script/modules/script_state_fault.h"
 #include "script/runs/script_pending.h"
 #include "script/vm/vm_entry.h"
 

@@ -4,7 +4,7 @@
 #include "core/base/mem.h"
 #include "script/host/host_groups.h"
 #include "script/jsc/jsvalue.h"
-#include "script/programs/script_module.h"
+#include "script/modules/script_module.h"
 #include "script/runs/script_background.h"
 #include "script/runs/script_pending.h"
 #include "script/vm/script_vm.h"

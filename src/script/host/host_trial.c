@@ -1,4 +1,4 @@
-/* Trial bindings (script/programs/script_trial.h). */
+/* Trial bindings (script/modules/script_trial.h). */
 #include "script/host/host_groups.h"
 #include "script/jsc/jsvalue.h"
 #include "script/vm/vm_entry.h"

@@ -11,8 +11,8 @@
 #include "script/jsc/heap_ledger.h"
 #include "script/jsc/jsvalue.h"
 #include "script/limits/wasm_budget.h"
-#include "script/programs/script_code.h"
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
+#include "script/modules/script_code.h"
 #include "script/vm/js_shards.h"
 #include "script/vm/vm_entry.h"
 
@@ -80,7 +80,7 @@ static JSValueRef supports(HOST_PARAMETERS)
 /* wasmIsUsed(): whether a module of the running program has files */
 static JSValueRef is_used(HOST_PARAMETERS)
 {
-    const struct script_program *p = vm_entry_vm()->entry->program;
+    const struct route_modules *p = vm_entry_vm()->entry->program;
     return JSValueMakeBoolean(ctx, p != NULL && p->has_wasm);
 }
 

@@ -21,7 +21,7 @@ struct cpu_burst {
 /* Identifies a run that wants to use the allowance. */
 struct cpu_burst_user {
     struct str ns;
-    uint64_t program; /* script_program_fingerprint() */
+    uint64_t program; /* route_modules_fingerprint() */
     uint64_t client;  /* script_run_client(); 0: none */
 };
 

@@ -8,7 +8,7 @@
 #include "core/base/mem.h"
 #include "core/base/now.h"
 #include "script/jsc/process_memory.h"
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
 #include "script/runs/script_run.h"
 #include "script/vm/realm.h"
 #include "script/vm/script_vm.h"

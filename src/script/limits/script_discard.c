@@ -4,8 +4,8 @@
 #include "core/base/log.h"
 #include "core/base/now.h"
 #include "core/base/time_units.h"
-#include "script/programs/script_code.h"
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
+#include "script/modules/script_code.h"
 #include "script/runs/script_background.h"
 #include "script/runs/script_run.h"
 #include "script/vm/vm_entry.h"
@@ -23,12 +23,12 @@ static uint64_t now_ms(void)
     return now_mono_ns() / NS_PER_MS;
 }
 
-static struct script_program *program_of(struct ilist_node *n)
+static struct route_modules *program_of(struct ilist_node *n)
 {
-    return container_of(n, struct script_program, discard.node);
+    return container_of(n, struct route_modules, discard.node);
 }
 
-static bool is_due(const struct script_program *p, uint64_t now)
+static bool is_due(const struct route_modules *p, uint64_t now)
 {
     for (size_t i = 0; i < p->module_count; i++)
         if (now < p->modules[i].code->discarded_ms + p->modules[i].code->pause_ms)
@@ -45,7 +45,7 @@ static void start_pause(struct script_code *code, uint64_t now)
 }
 
 /* A damaged program keeps its reference, and stays in that list until the next poll. */
-static void mark(struct script_program *p, uint64_t group, uint64_t now)
+static void mark(struct route_modules *p, uint64_t group, uint64_t now)
 {
     if (p->discard.group != 0)
         return;
@@ -55,7 +55,7 @@ static void mark(struct script_program *p, uint64_t group, uint64_t now)
         ilist_push(&p->vm->discard.discarded, &p->discard.node);
 }
 
-static void mark_sharers(struct script_program *p, uint64_t now)
+static void mark_sharers(struct route_modules *p, uint64_t now)
 {
     struct vm_entry e;
     JSContextRef ctx = p->realm->ctx;
@@ -65,7 +65,7 @@ static void mark_sharers(struct script_program *p, uint64_t now)
     JSObjectRef numbers =
         v != NULL && JSValueIsObject(ctx, v) ? JSValueToObject(ctx, v, NULL) : NULL;
     ilist_for_each (n, &p->realm->engine->programs) {
-        struct script_program *other = container_of(n, struct script_program, node);
+        struct route_modules *other = container_of(n, struct route_modules, node);
         const JSValueRef key = JSValueMakeNumber(ctx, (double)other->number);
         if (numbers != NULL && other->realm == p->realm &&
             JSObjectHasPropertyForKey(ctx, numbers, key, NULL))
@@ -74,7 +74,7 @@ static void mark_sharers(struct script_program *p, uint64_t now)
     (void)vm_entry_end(&e);
 }
 
-static void discard(struct script_program *p, uint64_t now)
+static void discard(struct route_modules *p, uint64_t now)
 {
     log_warn("script", "route %s/%s: reloading its modules, because a limit terminated a run",
              p->realm->ns, p->route);
@@ -88,13 +88,13 @@ static void discard(struct script_program *p, uint64_t now)
 }
 
 /* Returns true if the host gives p's realm no new requests. */
-static bool is_draining(const struct script_program *p)
+static bool is_draining(const struct route_modules *p)
 {
     return p->realm->engine != p->vm->current || ilist_linked(&p->realm->retired_node);
 }
 
 /* Returns false while p must wait for the end of its pause. */
-static bool try_discard(struct script_program *p, uint64_t now)
+static bool try_discard(struct route_modules *p, uint64_t now)
 {
     if (p->realm == NULL || p->discard.group != 0)
         return true;
@@ -108,14 +108,14 @@ static bool try_discard(struct script_program *p, uint64_t now)
 static void discard_due(struct script_discard *d, uint64_t now)
 {
     ilist_for_each_safe (n, next, &d->damaged) {
-        struct script_program *p = program_of(n);
+        struct route_modules *p = program_of(n);
         if (!try_discard(p, now))
             continue;
         ilist_remove(n);
         p->discard.is_held = false;
         if (p->realm != NULL)
             ilist_push(&d->discarded, n);
-        script_program_unref(p);
+        route_modules_unref(p);
     }
 }
 
@@ -130,7 +130,7 @@ static bool is_waiting(const struct script_run *r)
 static bool is_active(struct script_discard *d, uint64_t group)
 {
     ilist_for_each (n, &d->discarded) {
-        const struct script_program *p = program_of(n);
+        const struct route_modules *p = program_of(n);
         if (p->discard.group != group)
             continue;
         if (script_background_is_active(p))
@@ -146,7 +146,7 @@ static bool is_active(struct script_discard *d, uint64_t group)
 
 /* Whether a promise is lost is known only when no code can run any more. A request that can start
  * over does not wait for that, unless the replacement has failed to load. */
-static void strand_waiting(struct script_discard *d, struct script_program *p)
+static void strand_waiting(struct script_discard *d, struct route_modules *p)
 {
     const bool can_leave = p->reload.failures == 0;
     bool has_others = false;
@@ -166,7 +166,7 @@ static void strand_waiting(struct script_discard *d, struct script_program *p)
 }
 
 /* Idle routes must not keep one generation each of a shared instance. */
-static bool is_unused(const struct script_program *p, uint64_t now)
+static bool is_unused(const struct route_modules *p, uint64_t now)
 {
     if (p->refs > 1 || !ilist_empty(&p->runs))
         return false;
@@ -183,7 +183,7 @@ static void poll_programs(struct script_vm *vm)
     ilist_for_each_safe (n, next, &d->discarded) {
         is_busy = is_busy || !ilist_empty(&program_of(n)->runs);
         if (is_unused(program_of(n), now))
-            script_program_unload(program_of(n));
+            route_modules_unload(program_of(n));
         else
             strand_waiting(d, program_of(n));
     }
@@ -215,22 +215,22 @@ void script_discard_finish(struct script_vm *vm)
 {
     struct ilist_node *n = NULL;
     while ((n = ilist_pop(&vm->discard.damaged)) != NULL)
-        script_program_unref(program_of(n));
+        route_modules_unref(program_of(n));
     loop_unschedule(&vm->discard.task);
     timeout_finish(&vm->discard.timer);
 }
 
-void script_discard_damage(struct script_program *p)
+void script_discard_damage(struct route_modules *p)
 {
     /* A terminated start fails, and a scheduled run has a program of its own. */
     if (p->startup_ms > 0 || p->route[0] == '\0' || p->is_kept || ilist_linked(&p->discard.node))
         return;
     p->discard.is_held = true;
-    ilist_push(&p->vm->discard.damaged, &script_program_ref(p)->discard.node);
+    ilist_push(&p->vm->discard.damaged, &route_modules_ref(p)->discard.node);
     loop_schedule(p->vm->loop, &p->vm->discard.task);
 }
 
-void script_discard_remove(struct script_program *p)
+void script_discard_remove(struct route_modules *p)
 {
     if (!p->discard.is_held)
         ilist_remove(&p->discard.node);

@@ -12,7 +12,7 @@
 #include "core/io/loop.h"
 #include "core/io/timeout.h"
 
-struct script_program;
+struct route_modules;
 struct script_vm;
 
 /* In the VM. */
@@ -35,9 +35,9 @@ void script_discard_init(struct script_vm *vm);
 void script_discard_finish(struct script_vm *vm);
 
 /* Reports that a limit terminated code of p. Runs no JavaScript. */
-void script_discard_damage(struct script_program *p);
+void script_discard_damage(struct route_modules *p);
 
 /* Reports that p leaves its realm. */
-void script_discard_remove(struct script_program *p);
+void script_discard_remove(struct route_modules *p);
 
 #endif

@@ -10,7 +10,7 @@
 #include "core/base/mem.h"
 #include "core/codec/json/json_heap.h"
 #include "script/jsc/jsvalue.h"
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
 #include "script/runs/script_job.h"
 #include "script/runs/script_pending.h"
 #include "script/vm/script_vm.h"
@@ -409,7 +409,7 @@ bool script_values_reserve(struct script_run *r, const struct script_values_requ
     return true;
 }
 
-static bool may_parse_request(const struct script_program *p, enum script_function f)
+static bool may_parse_request(const struct route_modules *p, enum script_function f)
 {
     if (f != SCRIPT_REQUEST_MODIFIER && f != SCRIPT_FETCH_UPSTREAM && f != SCRIPT_REQUEST_HANDLER)
         return false;

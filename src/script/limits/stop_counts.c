@@ -1,6 +1,6 @@
 #include "script/limits/stop_counts.h"
 
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
 #include "script/runs/script_run.h"
 #include "script/vm/script_vm.h"
 

@@ -7,7 +7,7 @@
 #include "core/base/mem.h"
 #include "core/base/time_units.h"
 #include "script/limits/script_values.h"
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
 #include "script/runs/script_pending.h"
 #include "script/runs/script_wait_until.h"
 #include "script/vm/realm.h"
@@ -50,7 +50,7 @@ static struct script_backgrounds *backgrounds_of(struct script_vm *vm)
     return vm->backgrounds;
 }
 
-struct script_run *script_background_create(struct script_program *p, struct script_module *module)
+struct script_run *script_background_create(struct route_modules *p, struct script_module *module)
 {
     struct script_vm *vm = p->vm;
     struct script_run *r = mem_alloc(sizeof(*r));
@@ -72,7 +72,7 @@ struct script_run *script_background_create(struct script_program *p, struct scr
     return r;
 }
 
-void script_background_move(struct script_run *r, struct script_program *p,
+void script_background_move(struct script_run *r, struct route_modules *p,
                             struct script_module *module)
 {
     r->program = p;
@@ -116,7 +116,7 @@ void script_background_stop(struct script_run *r, const char *reason)
     destroy(r->user);
 }
 
-void script_background_end_all(const struct script_program *p)
+void script_background_end_all(const struct route_modules *p)
 {
     if (p->vm->backgrounds == NULL)
         return;
@@ -126,7 +126,7 @@ void script_background_end_all(const struct script_program *p)
     }
 }
 
-bool script_background_is_active(const struct script_program *p)
+bool script_background_is_active(const struct route_modules *p)
 {
     if (p->vm->backgrounds == NULL)
         return false;

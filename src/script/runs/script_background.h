@@ -14,8 +14,8 @@
 enum { SCRIPT_BACKGROUND_TIMER_FACTOR = 100 };
 
 /* Creates one for a module of p. Returns NULL if the VM has too many runs. */
-struct script_run *script_background_create(struct script_program *p, struct script_module *module);
-void script_background_move(struct script_run *r, struct script_program *p,
+struct script_run *script_background_create(struct route_modules *p, struct script_module *module);
+void script_background_move(struct script_run *r, struct route_modules *p,
                             struct script_module *module);
 
 /* Renews the limits that a request has once. Call it before JavaScript runs. */
@@ -25,10 +25,10 @@ void script_background_resume(struct script_run *r);
 void script_background_stop(struct script_run *r, const char *reason);
 
 /* Destroys the backgrounds that borrow p. Runs no JavaScript. */
-void script_background_end_all(const struct script_program *p);
+void script_background_end_all(const struct route_modules *p);
 
 /* Returns true if one that borrows p has an operation, which may wake a request. */
-bool script_background_is_active(const struct script_program *p);
+bool script_background_is_active(const struct route_modules *p);
 
 /* For a worker that drains: returns true, for a short time, while a background has work under way
  * or soon due. The VM's deferred task then runs again. */

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "core/base/mem.h"
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
 #include "script/runs/script_wait_until.h"
 #include "script/script_log_fields.h"
 #include "script/vm/script_vm.h"

@@ -3,7 +3,7 @@
 #ifndef SCRIPT_RUNS_SCRIPT_JOB_H
 #define SCRIPT_RUNS_SCRIPT_JOB_H
 
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
 #include "script/runs/script_run.h"
 #include "script/vm/realm.h"
 #include "script/vm/script_vm.h"

@@ -17,7 +17,7 @@
 #include "script/jsc/jsvalue.h"
 #include "script/limits/script_values.h"
 #include "script/limits/stop_counts.h"
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
 #include "script/runs/script_background.h"
 #include "script/runs/script_finish.h"
 #include "script/runs/script_handover.h"
@@ -330,11 +330,11 @@ void script_run_free_spare(struct script_vm *vm)
         free(container_of(ilist_pop(&vm->spare), struct script_run, node));
 }
 
-struct script_run *script_run_create(struct script_program *p, struct script_exchange *x)
+struct script_run *script_run_create(struct route_modules *p, struct script_exchange *x)
 {
     struct script_run *r = allocate(p->vm);
     r->vm = p->vm;
-    r->program = script_program_ref(p);
+    r->program = route_modules_ref(p);
     r->x = x;
     r->quotas = script_quotas_ref(x->quotas);
     x->handle = r->handle = script_vm_add(p->vm, r);
@@ -346,7 +346,7 @@ struct script_run *script_run_create(struct script_program *p, struct script_exc
     ilist_init(&r->pending);
     timeout_init(&r->body_stream.idle, p->vm->loop, p->vm->bindings->body_on_idle);
     timeout_init(&r->wall, p->vm->loop, on_wall_timeout);
-    buf_init(&x->response_body, script_program_body_max(p));
+    buf_init(&x->response_body, route_modules_body_max(p));
     return r;
 }
 
@@ -649,7 +649,7 @@ void script_run_destroy(struct script_run *r)
     if (r->program->realm != NULL)
         r->program->realm->needs_sweep = true;
     ilist_remove(&r->node);
-    script_program_unref(r->program);
+    route_modules_unref(r->program);
     free(r->text);
     free(r->log_text);
     free(r->request_id);
@@ -728,7 +728,7 @@ void script_run_detach(struct script_run *r)
         return;
     if (r->x->successor != NULL && !r->is_cancelled && script_run_must_queue_cancel(r, false))
         queue_cancel(r);
-    const struct script_program *p = r->program;
+    const struct route_modules *p = r->program;
     discard_call(r);
     r->awaits_service = p->has_fetch_handler && r->has_entered &&
                         (p->has_service || r->x->service != NULL || r->x->segment != NULL) &&

@@ -55,10 +55,10 @@ struct script_values {
 
 struct script_run {
     struct script_vm *vm;
-    struct script_program *program; /* holds a reference */
-    struct ilist_node node;         /* in the program's runs */
-    struct script_module *module;   /* the module whose function was called last */
-    struct script_module *watcher;  /* the module that called watchEvents() */
+    struct route_modules *program; /* holds a reference */
+    struct ilist_node node;        /* in the program's runs */
+    struct script_module *module;  /* the module whose function was called last */
+    struct script_module *watcher; /* the module that called watchEvents() */
     struct script_exchange
         *x; /* NULL: detached; the request has ended but the run continues (script_wait_until.h) */
     double handle;

@@ -12,7 +12,7 @@ enum { MEMORY_MAX = 1024 * 1024, TEXT_MAX = 256 * 1024 };
 
 struct script_scheduled {
     struct script_vm *vm;
-    struct script_program *program;
+    struct route_modules *program;
     struct script_waiter waiter;
     struct script_run *run;
     struct script_exchange x; /* an empty request */
@@ -88,7 +88,7 @@ uint64_t script_scheduled_fingerprint(const struct script_scheduled_call *call)
     struct err e = {0};
     struct model_resource *route = script_scheduled_make_route(call->modules[0]->ns, &e);
     const uint64_t fingerprint =
-        route != NULL ? script_program_fingerprint(&route->route, call->modules, call->count) : 0;
+        route != NULL ? route_modules_fingerprint(&route->route, call->modules, call->count) : 0;
     model_destroy(route);
     return fingerprint;
 }
@@ -136,8 +136,8 @@ struct script_scheduled *script_scheduled_start(struct script_vm *vm,
     write_event(&s->event, call);
     struct err e = {0};
     struct model_resource *route = script_scheduled_make_route(call->modules[0]->ns, &e);
-    if (route == NULL || script_program_create(vm, &route->route, call->modules, call->count,
-                                               &s->program, &e) != ERR_OK)
+    if (route == NULL || route_modules_create(vm, &route->route, call->modules, call->count,
+                                              &s->program, &e) != ERR_OK)
         fail(s, str_of(e.msg));
     else if (script_start_is_pending(s->program))
         script_start_wait(s->program, &s->waiter);
@@ -170,7 +170,7 @@ void script_scheduled_destroy(struct script_scheduled *s)
         script_run_destroy(s->run);
         buf_finish(&s->x.response_body);
     }
-    script_program_unref(s->program);
+    route_modules_unref(s->program);
     arena_finish(&s->arena);
     buf_finish(&s->event);
     free(s->id);

@@ -23,7 +23,7 @@ struct script_scheduled_call {
 /* Called once, from the loop. error is NULL on success, and lives as long as the call. */
 typedef void (*script_scheduled_done_fn)(void *user, const char *error);
 
-/* Returns the script_program_fingerprint() of the call's program, or 0 if it cannot have one. */
+/* Returns the route_modules_fingerprint() of the call's program, or 0 if it cannot have one. */
 uint64_t script_scheduled_fingerprint(const struct script_scheduled_call *call);
 
 /* Starts the call. Must not be called while JavaScript runs. */

@@ -1,8 +1,8 @@
 #include "script/runs/script_timing.h"
 
 #include "core/base/now.h"
-#include "script/programs/script_module.h"
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
+#include "script/modules/script_module.h"
 #include "script/runs/script_run.h"
 #include "script/vm/script_vm.h"
 

@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <stdio.h>
 
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
 #include "script/runs/script_background.h"
 #include "script/vm/realm.h"
 #include "script/vm/script_vm.h"

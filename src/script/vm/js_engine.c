@@ -11,7 +11,7 @@
 #include "script/jsc/jsc_private.h"
 #include "script/jsc/mmap.h"
 #include "script/jsc/process_memory.h"
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
 #include "script/runs/script_run.h"
 #include "script/vm/realm.h"
 #include "script/vm/script_vm.h"
@@ -174,7 +174,7 @@ static void end_old(struct script_vm *vm)
     if (old == NULL)
         return;
     while (!ilist_empty(&old->programs)) /* abandoning one program can free others */
-        script_program_abandon(container_of(old->programs.head.next, struct script_program, node));
+        route_modules_abandon(container_of(old->programs.head.next, struct route_modules, node));
     timeout_clear(&vm->retire);
     vm->end_old = false;
     vm->old = NULL;
@@ -289,7 +289,7 @@ static void stop_waiting_runs(const struct js_engine *e, const struct realm *rea
         return;
     ilist_init(&runs);
     ilist_for_each (p, &e->programs) {
-        while ((n = ilist_pop(&container_of(p, struct script_program, node)->runs)) != NULL)
+        while ((n = ilist_pop(&container_of(p, struct route_modules, node)->runs)) != NULL)
             ilist_push(&runs, n);
     }
     while ((n = ilist_pop(&runs)) != NULL) {

@@ -9,7 +9,7 @@
 #include "script/jsc/jsc_private.h"
 #include "script/jsc/jsvalue.h"
 #include "script/jsc/mmap.h"
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
 #include "script/vm/script_vm.h"
 #include "script/vm/vm_entry.h"
 
@@ -158,9 +158,9 @@ void realm_abandon(struct realm *r)
     const struct ilist *programs = &r->engine->programs;
     while (r->programs > 0) {
         struct ilist_node *n = programs->head.next;
-        while (container_of(n, struct script_program, node)->realm != r)
+        while (container_of(n, struct route_modules, node)->realm != r)
             n = n->next;
-        script_program_abandon(container_of(n, struct script_program, node));
+        route_modules_abandon(container_of(n, struct route_modules, node));
     }
 }
 

@@ -1,7 +1,7 @@
 #include "script/vm/realm_eviction.h"
 
 #include "core/base/log.h"
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
 #include "script/vm/realm.h"
 #include "script/vm/script_vm.h"
 
@@ -14,7 +14,7 @@ static void mark_busy(const struct js_engine *engine)
         container_of(n, struct realm, node)->is_busy = false;
     }
     ilist_for_each (n, &engine->programs) {
-        const struct script_program *p = container_of(n, struct script_program, node);
+        const struct route_modules *p = container_of(n, struct route_modules, node);
         if (p->refs > 1 || !ilist_empty(&p->runs))
             p->realm->is_busy = true;
     }

@@ -20,7 +20,7 @@
 #include "script/jsc/process_memory.h"
 #include "script/jsc/wasm_engine.h"
 #include "script/limits/regexp_watch.h"
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
 #include "script/runs/script_background.h"
 #include "script/runs/script_job.h"
 #include "script/runs/script_pending.h"
@@ -150,7 +150,7 @@ static void on_housekeeping(struct timeout *t)
     realm_eviction_run(vm);
     const bool is_busy = vm->used;
     if (is_busy && vm->current != NULL) {
-        script_program_housekeep(vm->current);
+        route_modules_housekeep(vm->current);
         realm_housekeep(vm->current);
         mmap_hold_ballast();
         vm->used = false;

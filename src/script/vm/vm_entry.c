@@ -19,7 +19,7 @@
 #include "script/jsc/native_function.h"
 #include "script/jsc/process_memory.h"
 #include "script/limits/regexp_watch.h"
-#include "script/programs/script_program.h"
+#include "script/modules/route_modules.h"
 #include "script/runs/script_run.h"
 
 /* Slices are long, because at the end of each one JavaScriptCore discards the compiled form of the
@@ -249,7 +249,7 @@ static void set_module(struct vm_entry *e, const struct script_module *module)
     outbox_set_body_max(e->vm->outbox, module->limits.body_max);
 }
 
-static void begin(struct vm_entry *e, struct realm *realm, struct script_program *p,
+static void begin(struct vm_entry *e, struct realm *realm, struct route_modules *p,
                   const struct script_module *module, struct str function)
 {
     struct script_vm *vm = realm->vm;
@@ -290,7 +290,7 @@ static void start_clocks(struct vm_entry *e, uint64_t mono_ns)
     e->started_ns = e->entered_ns;
 }
 
-void vm_entry_begin(struct vm_entry *e, struct realm *realm, struct script_program *p,
+void vm_entry_begin(struct vm_entry *e, struct realm *realm, struct route_modules *p,
                     const struct script_module *module, struct str function)
 {
     begin(e, realm, p, module, function);

@@ -13,7 +13,7 @@ struct script_module;
 struct vm_entry {
     struct script_vm *vm;
     struct realm *realm;
-    struct script_program *program; /* whose code runs; NULL: only the runtime library's */
+    struct route_modules *program; /* whose code runs; NULL: only the runtime library's */
     struct script_call_site site;
     uint64_t cpu_ms;            /* CPU limit */
     uint64_t began_ns;          /* monotonic clock at the start */
@@ -40,7 +40,7 @@ struct vm_entry {
 
 /* Begins an entry for the code of p; NULL: only the runtime library's. module sets the CPU limit;
  * NULL: the highest limit in the program. */
-void vm_entry_begin(struct vm_entry *e, struct realm *realm, struct script_program *p,
+void vm_entry_begin(struct vm_entry *e, struct realm *realm, struct route_modules *p,
                     const struct script_module *module, struct str function);
 
 /* Begins an entry for the code of a request, whose meter must be running. The caller charges the

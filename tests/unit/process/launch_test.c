@@ -1,6 +1,6 @@
 #include "core/base/container.h"
 #include "core/base/mem.h"
-#include "core/codec/json/yaml.h"
+#include "core/codec/yaml/yaml.h"
 #include "core/io/shm.h"
 #include "process/launch.h"
 #include "testing.h"

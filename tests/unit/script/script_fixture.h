@@ -151,7 +151,7 @@ struct fixture {
     struct model_module modules[FIXTURE_MODULES];
     const struct model_module *list[FIXTURE_MODULES];
     size_t module_count;
-    struct script_program *program;
+    struct route_modules *program;
 
     struct arena arena;
     struct script_exchange x;
@@ -209,7 +209,7 @@ static void fixture_recycled(void *user)
     struct fixture *f = user;
     f->recycles++;
     if (!f->keeps_program)
-        script_program_unref(f->program);
+        route_modules_unref(f->program);
     if (!f->keeps_program)
         f->program = NULL;
 }
@@ -290,7 +290,7 @@ FIXTURE_USED static void fixture_end_run(struct fixture *f)
 FIXTURE_USED static void fixture_drop_program(struct fixture *f)
 {
     fixture_end_run(f);
-    script_program_unref(f->program);
+    route_modules_unref(f->program);
     f->program = NULL;
     for (size_t i = 0; i < f->module_count; i++) {
         free(f->modules[i].name);
@@ -334,7 +334,7 @@ FIXTURE_USED static void fixture_add(struct fixture *f, const char *name, const 
 
 FIXTURE_USED static enum err_code fixture_try_link(struct fixture *f, struct err *e)
 {
-    return script_program_create(f->vm, &f->route, f->list, f->module_count, &f->program, e);
+    return route_modules_create(f->vm, &f->route, f->list, f->module_count, &f->program, e);
 }
 
 FIXTURE_USED static void fixture_link(struct fixture *f)

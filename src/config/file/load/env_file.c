@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "core/codec/json/dotenv.h"
 #include "core/codec/json/json_access.h"
+#include "core/codec/text/dotenv.h"
 
 #define SWITCH "DGATE_READS_ENV_FILE"
 

@@ -12,8 +12,8 @@
 #include "config/file/wrangler_file.h"
 #include "core/codec/json/json_access.h"
 #include "core/codec/json/json_document.h"
-#include "core/codec/json/text_encoding.h"
-#include "core/codec/json/yaml.h"
+#include "core/codec/text_encoding.h"
+#include "core/codec/yaml/yaml.h"
 
 enum { GROWTH_MAX = 1024 * 1024 }; /* bytes that variables may add to one value */
 

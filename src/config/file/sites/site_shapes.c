@@ -5,7 +5,7 @@
 #include "config/file/sites/site_block.h"
 #include "core/base/buf.h"
 #include "core/codec/json/json.h"
-#include "core/codec/json/yaml_mistakes.h"
+#include "core/codec/yaml/yaml_mistakes.h"
 
 enum { STATUS_MIN = 200, STATUS_MAX = 599, GLOB_MAX = 256 };
 

@@ -51,7 +51,7 @@ static bool find_listed(struct str name, const struct model_strings *modules, si
     return false;
 }
 
-/* Tries the name as is, then with each extension and with none, like js/runtime/program.ts. */
+/* Tries the name as is, then with each extension and with none, like js/runtime/route_modules.ts. */
 static bool find_file(struct buf *name, const struct model_strings *modules, size_t *index)
 {
     static const char *const extensions[] = {"", ".ts", ".js"};

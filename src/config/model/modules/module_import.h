@@ -1,4 +1,4 @@
-/* Import resolution: checks that the runtime will find a module's import. js/runtime/program.ts has
+/* Import resolution: checks that the runtime will find a module's import. js/runtime/route_modules.ts has
  * the same rules. */
 #ifndef CONFIG_MODEL_MODULES_MODULE_IMPORT_H
 #define CONFIG_MODEL_MODULES_MODULE_IMPORT_H

@@ -5,8 +5,8 @@
 #include "config/model/operations/bundle_lines.h"
 #include "core/codec/base64.h"
 #include "core/codec/json/json.h"
-#include "core/codec/json/line_diff.h"
-#include "core/codec/json/yaml_write.h"
+#include "core/codec/text/line_diff.h"
+#include "core/codec/yaml/yaml_write.h"
 
 enum { NESTED_MAX = 1024 * 1024 };
 

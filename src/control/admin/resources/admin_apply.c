@@ -17,8 +17,8 @@
 #include "core/base/mem.h"
 #include "core/base/utf8.h"
 #include "core/codec/json/json_access.h"
-#include "core/codec/json/yaml.h"
 #include "core/codec/x509/local_ca.h"
+#include "core/codec/yaml/yaml.h"
 #include "state/change/apply/change_apply.h"
 #include "state/change/apply/change_restored.h"
 

@@ -12,7 +12,7 @@
 #include "core/base/container.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
-#include "core/codec/json/yaml_write.h"
+#include "core/codec/yaml/yaml_write.h"
 #include "state/change/apply/change_visibility.h"
 #include "state/change/change_memory.h"
 #include "state/change/stored_resource.h"

@@ -7,7 +7,7 @@
 #include "control/kube/kube_name.h"
 #include "core/base/container.h"
 #include "core/codec/json/json_path.h"
-#include "core/codec/json/yaml.h"
+#include "core/codec/yaml/yaml.h"
 #include "core/credentials/credential.h"
 #include "core/credentials/password_hash.h"
 

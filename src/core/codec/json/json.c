@@ -12,7 +12,7 @@
 #include "core/base/mem.h"
 #include "core/base/utf8.h"
 #include "core/base/vec.h"
-#include "core/codec/json/text_encoding.h"
+#include "core/codec/text_encoding.h"
 
 static void *allocate(size_t size)
 {

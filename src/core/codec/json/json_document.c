@@ -9,7 +9,7 @@
 #include "core/base/buf.h"
 #include "core/base/vec.h"
 #include "core/codec/json/json.h"
-#include "core/codec/json/text_encoding.h"
+#include "core/codec/text_encoding.h"
 
 enum { PATH_BYTES_MAX = 4096 };
 
@@ -30,7 +30,7 @@ struct walk {
     } levels;
     json_t *key; /* objects: the key whose value comes next */
     json_t *root;
-    yaml_scalar_fn on_scalar;
+    value_scalar_fn on_scalar;
     void *user;
     struct value_lines *lines;
     struct err *e;
@@ -193,7 +193,7 @@ static bool step(struct walk *w)
     }
 }
 
-json_t *json_document_parse(struct str text, yaml_scalar_fn on_scalar, void *user,
+json_t *json_document_parse(struct str text, value_scalar_fn on_scalar, void *user,
                             struct value_lines **lines, struct err *e)
 {
     struct walk w = {.text = text_encoding_strip_bom(text),

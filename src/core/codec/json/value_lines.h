@@ -3,9 +3,16 @@
 #ifndef CORE_CODEC_JSON_VALUE_LINES_H
 #define CORE_CODEC_JSON_VALUE_LINES_H
 
+#include "core/base/err.h"
 #include "core/base/str.h"
 
 struct value_lines;
+
+/* Called for every scalar value (not for keys) before its type is resolved. To replace the text,
+ * set *ret (initially NULL) to a malloc()ed string; the parser frees it. Return false with e set to
+ * abort the parse. */
+typedef bool (*value_scalar_fn)(void *user, const char *path, int line, struct str text, char **ret,
+                                struct err *e);
 
 struct value_lines *value_lines_create(void);
 void value_lines_destroy(struct value_lines *lines); /* lines may be NULL */

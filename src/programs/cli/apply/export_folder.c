@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 
 #include "core/codec/json/json_access.h"
-#include "core/codec/json/text_encoding.h"
+#include "core/codec/text_encoding.h"
 #include "core/codec/url.h"
 #include "programs/cli/apply/export_text.h"
 #include "programs/cli/client/print.h"

@@ -2,8 +2,8 @@
 
 #include "config/file/load/resource_file.h"
 #include "core/codec/json/json.h"
-#include "core/codec/json/yaml.h"
-#include "core/codec/json/yaml_write.h"
+#include "core/codec/yaml/yaml.h"
+#include "core/codec/yaml/yaml_write.h"
 #include "programs/cli/client/print.h"
 #include "programs/cli/term/diag.h"
 #include "programs/cli/term/json_pretty.h"

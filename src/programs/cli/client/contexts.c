@@ -10,7 +10,7 @@
 #include "core/base/container.h"
 #include "core/base/private_file.h"
 #include "core/codec/json/json_access.h"
-#include "core/codec/json/yaml_write.h"
+#include "core/codec/yaml/yaml_write.h"
 #include "programs/cli/term/diag.h"
 #include "programs/cli/term/value_file.h"
 

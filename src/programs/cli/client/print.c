@@ -6,7 +6,7 @@
 #include "core/base/mem.h"
 #include "core/codec/base64.h"
 #include "core/codec/json/json_access.h"
-#include "core/codec/json/yaml_write.h"
+#include "core/codec/yaml/yaml_write.h"
 #include "programs/cli/client/resource_path.h"
 #include "programs/cli/term/diag.h"
 #include "programs/cli/term/field_text.h"

@@ -11,7 +11,7 @@
 #include "core/base/mem.h"
 #include "core/base/now.h"
 #include "core/codec/json/json_access.h"
-#include "core/codec/json/yaml.h"
+#include "core/codec/yaml/yaml.h"
 #include "programs/cli/docker/docker_client.h"
 #include "programs/cli/term/diag.h"
 

@@ -7,7 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "core/codec/json/inspector_frame.h"
+#include "core/codec/inspector/inspector_frame.h"
 #include "core/codec/json/json_access.h"
 #include "programs/cli/term/diag.h"
 #include "programs/cli/term/sibling.h"

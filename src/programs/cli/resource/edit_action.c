@@ -8,7 +8,7 @@
 #include "config/model/operations/aliases.h"
 #include "core/codec/json/json_access.h"
 #include "core/codec/json/merge_patch.h"
-#include "core/codec/json/yaml_write.h"
+#include "core/codec/yaml/yaml_write.h"
 #include "programs/cli/client/action.h"
 #include "programs/cli/client/api_call.h"
 #include "programs/cli/client/print.h"

@@ -5,8 +5,8 @@
 
 #include "config/file/file_text.h"
 #include "core/codec/json/json.h"
-#include "core/codec/json/text_encoding.h"
-#include "core/codec/json/yaml.h"
+#include "core/codec/text_encoding.h"
+#include "core/codec/yaml/yaml.h"
 
 enum { FILE_MAX = 64 * 1024 * 1024 };
 

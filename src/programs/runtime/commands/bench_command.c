@@ -129,13 +129,13 @@ static void call_and_wait(struct bench *b, struct script_run *r, enum script_fun
         loop_turn(b->harness.loop, true);
 }
 
-static void call(struct bench *b, struct script_program *p, enum script_function f, struct call *c)
+static void call(struct bench *b, struct route_modules *p, enum script_function f, struct call *c)
 {
     struct arena a;
     struct script_exchange x;
     arena_init(&a, (size_t)b->config->limits.module_request_memory);
     fill_exchange(b, &x, &a);
-    x.segment = script_program_segments(p);
+    x.segment = route_modules_segments(p);
     if (f == SCRIPT_RESPONSE_MODIFIER)
         set_upstream(&x);
     struct script_run *r = script_run_create(p, &x);
@@ -168,7 +168,7 @@ static uint64_t cpu_ns(void)
 }
 
 /* Returns the CPU time of n calls. Prints the error and returns a negative value if one fails. */
-static double time_batch(struct bench *b, struct script_program *p, enum script_function f,
+static double time_batch(struct bench *b, struct route_modules *p, enum script_function f,
                          uint64_t n, bool *waited)
 {
     struct call c = {0};
@@ -186,7 +186,7 @@ static double time_batch(struct bench *b, struct script_program *p, enum script_
     return (double)(ended - begun);
 }
 
-static bool measure(struct bench *b, struct script_program *p, enum script_function f,
+static bool measure(struct bench *b, struct route_modules *p, enum script_function f,
                     struct str name)
 {
     double *times = mem_calloc(BATCHES_MAX, sizeof(*times));
@@ -214,7 +214,7 @@ static bool measure(struct bench *b, struct script_program *p, enum script_funct
 }
 
 static enum err_code link_modules(struct bench *b, const struct source_list *files,
-                                  struct script_program **ret, struct err *e)
+                                  struct route_modules **ret, struct err *e)
 {
     struct model_resource **owned = mem_calloc(files->n, sizeof(struct model_resource *));
     const struct model_module **list = mem_calloc(files->n, sizeof(struct model_module *));
@@ -222,13 +222,13 @@ static enum err_code link_modules(struct bench *b, const struct source_list *fil
         owned[i] = sources_module(files->v[i]);
         list[i] = &owned[i]->module;
     }
-    enum err_code rc = script_program_create(b->harness.vm, &b->route, list, files->n, ret, e);
+    enum err_code rc = route_modules_create(b->harness.vm, &b->route, list, files->n, ret, e);
     while (rc == ERR_OK && script_start_is_pending(*ret))
         loop_turn(b->harness.loop, true);
     if (rc == ERR_OK && script_start_error(*ret) != NULL) {
         *e = *script_start_error(*ret);
         rc = e->code;
-        script_program_unref(*ret);
+        route_modules_unref(*ret);
         *ret = NULL;
     }
     for (size_t i = 0; i < files->n; i++)
@@ -246,11 +246,11 @@ static bool measure_empty(struct bench *b, struct err *e)
     file.compiled = json_pack("{s:s, s:s, s:[], s:[]}", "js", "exports.requestHandler = () => {};",
                               "map", "", "imports", "importPositions");
     struct source_list files = {0};
-    struct script_program *p = NULL;
+    struct route_modules *p = NULL;
     vec_push(&files, &file);
     const bool ok = link_modules(b, &files, &p, e) == ERR_OK &&
                     measure(b, p, SCRIPT_REQUEST_HANDLER, STR("(empty function)"));
-    script_program_unref(p);
+    route_modules_unref(p);
     vec_finish(&files);
     json_decref(file.compiled);
     return ok;
@@ -258,13 +258,13 @@ static bool measure_empty(struct bench *b, struct err *e)
 
 static bool measure_functions(struct bench *b, struct err *e)
 {
-    struct script_program *p = NULL;
+    struct route_modules *p = NULL;
     if (link_modules(b, &b->modules, &p, e) != ERR_OK)
         return false;
-    bool any = script_program_segments(p) != NULL;
+    bool any = route_modules_segments(p) != NULL;
     bool ok = !any || measure(b, p, SCRIPT_REQUEST_MODIFIER, STR("middleware"));
     for (int f = 0; f < SCRIPT_FUNCTION_COUNT; f++) {
-        if (!script_program_has(p, (enum script_function)f))
+        if (!route_modules_has(p, (enum script_function)f))
             continue;
         any = true;
         ok =
@@ -274,7 +274,7 @@ static bool measure_functions(struct bench *b, struct err *e)
     if (!any)
         (void)err_set(e, ERR_NOT_FOUND,
                       "the module exports none of the functions that DGate calls");
-    script_program_unref(p);
+    route_modules_unref(p);
     return ok && any;
 }
 

@@ -12,7 +12,7 @@
 #include "core/base/arguments.h"
 #include "core/base/program_name.h"
 #include "core/codec/json/json_access.h"
-#include "core/codec/json/yaml.h"
+#include "core/codec/yaml/yaml.h"
 #include "programs/runtime/caddy_adapt.h"
 #include "programs/runtime/compiler_client.h"
 

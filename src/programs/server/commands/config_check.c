@@ -5,17 +5,17 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "control/cluster/join/node_identity.h"
+#include "control/file_sync/init_gaps.h"
+#include "control/file_sync/init_resources.h"
 #include "core/base/container.h"
 #include "core/io/loop.h"
 #include "process/launch.h"
+#include "process/server_keys.h"
 #include "process/storage_dir.h"
 #include "programs/server/commands/start_check.h"
 #include "programs/server/control/compile_pool.h"
 #include "programs/server/control/compile_setup.h"
-#include "programs/server/init/init_gaps.h"
-#include "programs/server/init/init_resources.h"
-#include "programs/server/join/node_identity.h"
-#include "programs/server/server_keys.h"
 #include "proxy/setup/change_setup.h"
 #include "state/change/gaps/removed_guards.h"
 #include "state/commit/local_engine.h"

@@ -17,7 +17,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/base/version.h"
-#include "core/codec/json/inspector_frame.h"
+#include "core/codec/inspector/inspector_frame.h"
 #include "core/codec/json/json.h"
 #include "http/tls/tls.h"
 #include "process/launch.h"

@@ -5,12 +5,12 @@
 #include <unistd.h>
 
 #include "config/file/keys/kubernetes_keys.h"
+#include "control/cluster/join/cluster_check.h"
 #include "core/base/container.h"
+#include "core/base/file_access.h"
 #include "core/io/listener.h"
 #include "process/sandbox/sandbox.h"
 #include "programs/server/buffer_dir.h"
-#include "programs/server/file_access.h"
-#include "programs/server/join/cluster_check.h"
 
 struct listener_group {
     const char *name;

@@ -2,13 +2,13 @@
 
 #include <string.h>
 
+#include "control/cluster/cluster.h"
 #include "core/base/container.h"
 #include "core/base/log.h"
 #include "core/codec/json/json_access.h"
 #include "core/codec/x509/certificate.h"
 #include "http/tls/tls_client_config.h"
 #include "process/worker_links.h"
-#include "programs/server/cluster/cluster.h"
 #include "programs/server/control/control_internal.h"
 #include "programs/server/control/job_runner.h"
 #include "programs/server/control/jobs.h"

@@ -4,15 +4,15 @@
 
 #include "config/file/keys/sizing.h"
 #include "control/admin/admin_options.h"
+#include "control/cluster/ops/cluster_catch_up.h"
+#include "control/file_sync/init_audit.h"
+#include "control/file_sync/init_settled.h"
+#include "control/file_sync/init_sources.h"
+#include "control/file_sync/init_takeover.h"
 #include "core/encryption/keyring.h"
 #include "core/io/timeout.h"
 #include "http/fetch/fetch.h"
-#include "programs/server/cluster_ops/cluster_catch_up.h"
 #include "programs/server/control/compile_setup.h"
-#include "programs/server/init/init_audit.h"
-#include "programs/server/init/init_settled.h"
-#include "programs/server/init/init_sources.h"
-#include "programs/server/init/init_takeover.h"
 #include "state/commit/job.h"
 
 struct control {

@@ -2,7 +2,7 @@
 #ifndef PROGRAMS_SERVER_CONTROL_CONTROL_OFFLINE_H
 #define PROGRAMS_SERVER_CONTROL_CONTROL_OFFLINE_H
 
-#include "programs/server/init/init_resources.h"
+#include "control/file_sync/init_resources.h"
 
 struct control;
 

@@ -6,6 +6,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "control/cluster/cluster.h"
+#include "control/cluster/join/node_identity.h"
+#include "control/cluster/ops/cluster_admin.h"
+#include "control/cluster/ops/joining_host.h"
 #include "control/kube/control/kube_controller.h"
 #include "core/base/container.h"
 #include "core/base/log.h"
@@ -15,14 +19,10 @@
 #include "core/io/loop.h"
 #include "process/launch_store.h"
 #include "process/worker_links.h"
-#include "programs/server/cluster/cluster.h"
-#include "programs/server/cluster_ops/cluster_admin.h"
-#include "programs/server/cluster_ops/joining_host.h"
 #include "programs/server/control/control_internal.h"
 #include "programs/server/control/control_keys.h"
 #include "programs/server/control/job_runner.h"
 #include "programs/server/control/jobs.h"
-#include "programs/server/join/node_identity.h"
 #include "proxy/setup/change_setup.h"
 #include "script/script.h"
 #include "state/change/kv/kv_store.h"

@@ -4,12 +4,12 @@
 #include <stdlib.h>
 
 #include "control/admin/router/admin.h"
+#include "control/cluster/cluster_membership.h"
 #include "core/base/mem.h"
 #include "core/base/version.h"
 #include "process/launch.h"
 #include "process/scoreboard.h"
 #include "process/sockets.h"
-#include "programs/server/cluster/cluster_membership.h"
 #include "programs/server/control/control_internal.h"
 #include "programs/server/control/control_listeners.h"
 #include "programs/server/server_certs.h"

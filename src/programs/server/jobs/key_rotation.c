@@ -9,7 +9,7 @@
 #include "core/base/mem.h"
 #include "core/codec/prometheus.h"
 #include "core/io/timeout.h"
-#include "programs/server/server_keys.h"
+#include "process/server_keys.h"
 #include "state/change/change_log.h"
 #include "state/commit/active_key.h"
 #include "state/commit/job.h"

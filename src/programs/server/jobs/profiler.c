@@ -6,7 +6,7 @@
 #include "core/base/container.h"
 #include "core/base/ilist.h"
 #include "core/base/mem.h"
-#include "core/codec/json/cpu_profile.h"
+#include "core/codec/inspector/cpu_profile.h"
 #include "core/codec/json/json.h"
 #include "core/io/loop.h"
 #include "core/io/timeout.h"

@@ -1,6 +1,6 @@
 /* Resource certificates: watches the certificate, key, CA and secret files that the resources of the
  * configuration file name. When they change, it writes only those fields into the stored
- * resource, from where workers and other nodes get them. programs/server/init/init_files.h says what
+ * resource, from where workers and other nodes get them. control/file_sync/init_files.h says what
  * counts as a change. */
 #include <stdlib.h>
 #include <string.h>
@@ -8,11 +8,11 @@
 #include "config/file/config.h"
 #include "config/file/file_text.h"
 #include "config/model/operations/relations.h"
+#include "control/file_sync/init_files.h"
+#include "control/file_sync/init_resources.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
-#include "programs/server/init/init_files.h"
-#include "programs/server/init/init_resources.h"
 #include "programs/server/jobs/file_watch.h"
 #include "state/change/pipeline/change.h"
 #include "state/commit/job.h"

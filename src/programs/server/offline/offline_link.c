@@ -13,8 +13,8 @@
 #include "http/client/offline_client.h"
 #include "http/mock/exchange_mem.h"
 #include "programs/server/offline/offline_mode.h"
-#include "proxy/setup/http_json.h"
-#include "proxy/setup/test_traffic.h"
+#include "proxy/simulation/http_json.h"
+#include "proxy/simulation/test_traffic.h"
 
 enum { BUFFER = 64 * 1024, FIRST_PORT = 32768, ADDRESS_SIZE = 108 };
 

@@ -1,5 +1,5 @@
 /* Offline link: connects the worker or the control process of an offline gateway to its owner. The
- * messages are those of proxy/setup/test_traffic.h. There is one link per process, until it is
+ * messages are those of proxy/simulation/test_traffic.h. There is one link per process, until it is
  * killed.
  *
  * "request" also has "id", and may have:

@@ -16,7 +16,7 @@
 #include "core/codec/json/json_access.h"
 #include "core/codec/x509/certificate.h"
 #include "core/codec/x509/local_ca.h"
-#include "programs/server/server_keys.h"
+#include "process/server_keys.h"
 #include "programs/server/supervisor/dev_mode.h"
 
 /* Browsers reject longer lifetimes. The certificate is replaced DAYS_LEFT before it expires. */

@@ -20,7 +20,7 @@
 #include "core/io/timeout.h"
 #include "process/launch_store.h"
 #include "process/messages.h"
-#include "programs/server/server_keys.h"
+#include "process/server_keys.h"
 #include "programs/server/worker/catalog_loader.h"
 #include "programs/server/worker/key_revisions.h"
 #include "programs/server/worker/shared_reader.h"

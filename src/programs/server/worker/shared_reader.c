@@ -5,7 +5,7 @@
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/io/loop.h"
-#include "programs/server/server_keys.h"
+#include "process/server_keys.h"
 #include "script/script.h"
 #include "state/store/store.h"
 

@@ -73,7 +73,7 @@ struct worker {
     bool stopping;
     bool retired;
     bool drains_long;   /* see WORKER_SIGNAL_LONG_DRAIN */
-    bool is_stalled;    /* the node is: see programs/server/cluster_ops/stall_watch.h */
+    bool is_stalled;    /* the node is: see control/cluster/ops/stall_watch.h */
     bool shutting_down; /* the whole server is stopping */
     struct module_log lines;
 };

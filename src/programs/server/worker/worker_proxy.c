@@ -118,7 +118,7 @@ static void open_access_log(struct worker *w)
         log_error("worker", "%s", e.msg);
 }
 
-/* The reply of programs/server/cluster_ops/rate_reports.c is the number of nodes. */
+/* The reply of control/cluster/ops/rate_reports.c is the number of nodes. */
 static void on_rates_reported(void *user, struct str result, const struct err *error)
 {
     uint64_t nodes = 0;

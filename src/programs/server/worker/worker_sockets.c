@@ -2,7 +2,7 @@
 
 #include "core/base/offline.h"
 #include "core/codec/json/json_access.h"
-#include "programs/server/closed_ports.h"
+#include "process/closed_ports.h"
 #include "programs/server/worker/replica.h"
 #include "programs/server/worker/worker_internal.h"
 #include "proxy/catalog/catalog_listeners.h"
@@ -33,7 +33,7 @@ static bool on_node(void *user, struct str key, struct str value)
 }
 
 /* Each node of a cluster records its closed ports at its start
- * (programs/server/init/init_node.h). */
+ * (control/file_sync/init_node.h). */
 static bool is_closed_on_any_node(const struct worker *w, uint16_t port)
 {
     struct search s = {.port = port};

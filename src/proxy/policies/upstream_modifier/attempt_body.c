@@ -19,9 +19,9 @@ bool attempt_body_get(const struct proxy_request *r, struct script_body *ret)
 }
 
 static enum proxy_action reject_too_large(struct proxy_request *r,
-                                          const struct script_program *program)
+                                          const struct route_modules *program)
 {
-    script_program_count_body_limit(program);
+    route_modules_count_body_limit(program);
     return proxy_error_fail(
         r, &(struct proxy_failure){.code = PROXY_CODE_MODULE_BODY_TOO_LARGE,
                                    .message = "request body exceeds the size limit for modules",
@@ -31,11 +31,11 @@ static enum proxy_action reject_too_large(struct proxy_request *r,
 
 /* Only received bytes count for the budget, so a declared length reserves nothing. */
 enum proxy_action attempt_body_read(struct attempt_body *b, struct proxy_request *r,
-                                    const struct script_program *program)
+                                    const struct route_modules *program)
 {
     const struct proxy_options *o = &r->proxy->options;
     struct proxy_upload *u = &r->upload;
-    const size_t max = script_program_body_max(program);
+    const size_t max = route_modules_body_max(program);
     const size_t len = u->spool != NULL ? (size_t)spool_size(u->spool) : u->buffer.len;
     if (u->over_limit || len > max || r->down->request->content_length > (int64_t)max)
         return reject_too_large(r, program);

@@ -15,7 +15,7 @@ bool attempt_body_get(const struct proxy_request *r, struct script_body *ret);
 
 /* Suspends until the body is complete. Fails the request above the program's limit. */
 enum proxy_action attempt_body_read(struct attempt_body *b, struct proxy_request *r,
-                                    const struct script_program *program);
+                                    const struct route_modules *program);
 
 /* Frees the body if it was sent and nothing else can need it. */
 void attempt_body_release(struct attempt_body *b, struct proxy_request *r);

@@ -67,7 +67,7 @@ bool proxy_grpc_has_only_http1(const struct proxy_request *r)
     const struct catalog_service *s = r->service;
     if (s->model->http2_only ||
         (r->program != NULL &&
-         ((script_program_functions(r->program) >> SCRIPT_FETCH_UPSTREAM) & 1) != 0))
+         ((route_modules_functions(r->program) >> SCRIPT_FETCH_UPSTREAM) & 1) != 0))
         return false;
     const struct str scheme = str_of(service_upstream_scheme(s->model));
     if (url_is_secure(scheme) || url_is_h2c(scheme))

@@ -16,7 +16,7 @@ enum { RESERVE_MAX = 512 * 1024 };
 static enum proxy_action fail_too_large(struct proxy_request *r, enum proxy_code code,
                                         const char *text)
 {
-    script_program_count_body_limit(r->program);
+    route_modules_count_body_limit(r->program);
     return proxy_error_fail(
         r, &(struct proxy_failure){.code = code,
                                    .message = text,
@@ -42,9 +42,9 @@ static bool wants_optional(const struct proxy_request *r, enum script_body_need 
 /* Returns true if nothing but a guess asks for the request body. */
 static bool is_guessed(const struct proxy_request *r)
 {
-    if (script_program_body_need(r->program) != SCRIPT_BODY_GUESSED)
+    if (route_modules_body_need(r->program) != SCRIPT_BODY_GUESSED)
         return false;
-    const json_t *unread = script_program_unread_types(r->program);
+    const json_t *unread = route_modules_unread_types(r->program);
     return unread == NULL ||
            !json_body_is_read(&r->headers, r->down->request->content_length, unread);
 }
@@ -54,12 +54,12 @@ bool module_buffer_wants_request(const struct proxy_request *r)
     const struct http_head *head = r->down->request;
     if (head->no_body || (r->segment != NULL && !r->segment->has_ctx_functions))
         return false;
-    const json_t *unread = script_program_unread_types(r->program);
-    if (script_program_reads_request_body(r->program))
+    const json_t *unread = route_modules_unread_types(r->program);
+    if (route_modules_reads_request_body(r->program))
         return r->grpc.kind == GRPC_NONE || !is_guessed(r);
     if (unread == NULL)
         return false;
-    const enum script_body_need need = script_program_body_need(r->program);
+    const enum script_body_need need = route_modules_body_need(r->program);
     return need == SCRIPT_BODY_REQUIRED
                ? json_body_is_read(&r->headers, head->content_length, unread)
                : wants_optional(r, need);
@@ -70,7 +70,7 @@ static bool may_skip_request(const struct proxy_request *r)
 {
     if (is_guessed(r))
         return r->upload.credit == 0 && (!r->modules->awaits_memory || r->timer_fired);
-    const enum script_body_need need = script_program_body_need(r->program);
+    const enum script_body_need need = route_modules_body_need(r->program);
     return need == SCRIPT_BODY_OPTIONAL || (need == SCRIPT_BODY_OPTIONAL_IF_UNREAD &&
                                             r->upload.received == 0 && r->upload.credit == 0);
 }
@@ -119,7 +119,7 @@ static enum proxy_action read_request(struct proxy_request *r, const struct body
 static struct body_growth describe(const struct proxy_request *r, const struct buf *buffer,
                                    const struct http_head *head)
 {
-    const size_t max = module_memory_limit(r, buffer->len, script_program_body_max(r->program));
+    const size_t max = module_memory_limit(r, buffer->len, route_modules_body_max(r->program));
     return (struct body_growth){.len = buffer->len,
                                 .length = head->content_length,
                                 .max = max,
@@ -187,7 +187,7 @@ bool module_buffer_wants_response(const struct proxy_request *r)
 {
     const struct http_head *head = &r->response.head;
     return proxy_request_has_function(r, SCRIPT_RESPONSE_MODIFIER) && head->status != 101 &&
-           !head->no_body && script_program_needs_whole_response(r->program) &&
+           !head->no_body && route_modules_needs_whole_response(r->program) &&
            !proxy_request_has_middleware(r);
 }
 
@@ -236,7 +236,7 @@ enum proxy_action module_buffer_response(struct proxy_request *r)
     const struct proxy_attempt *a = &r->attempt;
     if (!response->buffering) {
         response->buffering = true;
-        buf_init(&response->buffer, script_program_body_max(r->program));
+        buf_init(&response->buffer, route_modules_body_max(r->program));
     }
     const struct body_growth body = describe(r, &response->buffer, &response->head);
     if (response->over_limit || is_too_large(&body)) {

@@ -58,17 +58,17 @@ static bool is_rolled_back(struct proxy_request *r, const struct catalog_canary 
 }
 
 /* Any number of requests may wait for a program to start. */
-static bool is_warm(const struct script_program *program, uint32_t *requests)
+static bool is_warm(const struct route_modules *program, uint32_t *requests)
 {
     return program != NULL && !script_start_is_pending(program) && (*requests)++ >= WARMUP_REQUESTS;
 }
 
-struct script_program *module_canary_choose(struct proxy_request *r)
+struct route_modules *module_canary_choose(struct proxy_request *r)
 {
     struct catalog_route *route = proxy_program_route(r);
     struct catalog_canary *t = catalog_route_canary(route);
     const struct model_module *m = t->module;
-    struct script_program *program = NULL;
+    struct route_modules *program = NULL;
     struct err e = {0};
     if (r->proxy->options.node == NULL || t->link_failed || is_rolled_back(r, t))
         return NULL;

@@ -23,7 +23,7 @@ struct module_canary {
 
 /* Returns the canary's program (borrowed) if the request is selected for it, or NULL for the base
  * program. Requires a route with a canary. */
-struct script_program *module_canary_choose(struct proxy_request *r);
+struct route_modules *module_canary_choose(struct proxy_request *r);
 
 /* Records the latency, and whether a module caused a 5xx response. */
 void module_canary_on_response(struct proxy_request *r);

@@ -18,7 +18,7 @@ struct module_continuation {
     struct script_continuation at;
     /* References; all but the first two may be NULL. */
     struct catalog_route *route;
-    struct script_program *program;
+    struct route_modules *program;
     struct policy *policy;
     struct policy_caller *caller;
     struct script_quotas *quotas;
@@ -120,7 +120,7 @@ struct module_continuation *module_continuation_save(const struct proxy_request 
         c->fails_fast = x->fails_fast;
     }
     c->route = catalog_route_ref(r->route);
-    c->program = script_program_ref(r->program);
+    c->program = route_modules_ref(r->program);
     c->policy = policy_ref(proxy_fallback_own_policy(r));
     c->caller = r->caller != NULL ? policy_caller_ref(r->caller) : NULL;
     c->quotas = script_quotas_ref(x->quotas);
@@ -151,7 +151,7 @@ struct module_continuation *module_continuation_anonymous(const struct module_co
     c->removed_authorization = (struct str){0};
     c->at.handle = 0;
     c->route = catalog_route_ref(from->route);
-    c->program = script_program_ref(from->program);
+    c->program = route_modules_ref(from->program);
     c->policy = policy_ref(from->policy);
     c->quotas = script_quotas_ref(from->quotas);
     return c;
@@ -162,7 +162,7 @@ void module_continuation_release(struct module_continuation *c)
     script_quotas_unref(c->quotas);
     policy_caller_unref(c->caller);
     policy_unref(c->policy);
-    script_program_unref(c->program);
+    route_modules_unref(c->program);
     catalog_route_unref(c->route);
 }
 
@@ -220,10 +220,9 @@ static bool adopt(struct proxy_request *r, const struct module_continuation *c)
         return false;
     r->modules->request = r;
     r->modules->continuation = c;
-    r->program = script_program_ref(c->program);
+    r->program = route_modules_ref(c->program);
     r->segment = c->segment;
-    r->functions =
-        c->segment != NULL ? c->segment->functions : script_program_functions(c->program);
+    r->functions = c->segment != NULL ? c->segment->functions : route_modules_functions(c->program);
     if (!c->at.has_handler)
         r->functions &= ~(1U << SCRIPT_REQUEST_HANDLER);
     set_paths(r, c);

@@ -16,7 +16,7 @@
 #include "proxy/request/observe/proxy_trace.h"
 #include "proxy/request/proxy_error.h"
 #include "proxy/request/proxy_state.h"
-#include "script/programs/script_reload.h"
+#include "script/modules/script_reload.h"
 
 enum { SPARE_HEADERS = 8 };
 
@@ -67,16 +67,16 @@ static enum proxy_action acquire(struct module_handler *h, struct catalog_handle
     enum proxy_action action = proxy_hops_check_fetches(r);
     if (action != PROXY_NEXT)
         return action;
-    struct script_program *program =
+    struct route_modules *program =
         catalog_handler_link(config, r->proxy->catalog, r->route->model, &e);
     if (program == NULL)
         return fail_to_load(h, &e);
     if (module_breaker_reject_program(r, config->fingerprint, &h->probe, &action))
         return action;
-    const uint32_t retry_after_s = script_program_admit(program);
+    const uint32_t retry_after_s = route_modules_admit(program);
     if (retry_after_s > 0)
         return module_call_shed(r, retry_after_s);
-    h->program = script_program_ref(program);
+    h->program = route_modules_ref(program);
     h->identity = config->identity;
     return PROXY_NEXT;
 }
@@ -91,7 +91,7 @@ enum proxy_action module_handler_link(struct module_handler *h, struct proxy_req
     }
     /* A program that failed to start as a replacement leaves the previous one in service. */
     if (h->program != NULL && script_reload_has_failed(h->program)) {
-        script_program_unref(h->program);
+        route_modules_unref(h->program);
         h->program = NULL;
     }
     const enum proxy_action action = h->program == NULL ? acquire(h, config) : PROXY_NEXT;
@@ -226,7 +226,7 @@ void module_handler_finish(struct module_handler *h)
         return;
     ilist_remove(&h->waiter.node);
     module_handler_end(h);
-    script_program_unref(h->program);
+    route_modules_unref(h->program);
     arena_finish(&h->arena);
     h->program = NULL;
     h->request = NULL;

@@ -11,12 +11,12 @@ struct catalog_handler;
 struct module_handler {
     struct proxy_request *request;
     const struct catalog_handler *config;
-    struct script_program *program; /* a reference */
-    struct script_waiter waiter;    /* waits for the program's top-level code */
-    uint64_t probe;                 /* key of the circuit breaker that it probes; 0: none */
-    uint64_t identity;              /* of program, for handler_cache.h */
-    uint64_t revision;              /* handler_cache_revision() when the run began */
-    struct arena arena;             /* for what the module adds */
+    struct route_modules *program; /* a reference */
+    struct script_waiter waiter;   /* waits for the program's top-level code */
+    uint64_t probe;                /* key of the circuit breaker that it probes; 0: none */
+    uint64_t identity;             /* of program, for handler_cache.h */
+    uint64_t revision;             /* handler_cache_revision() when the run began */
+    struct arena arena;            /* for what the module adds */
     struct script_exchange x;
     struct script_run *run;        /* NULL: not begun */
     bool pending;                  /* a call is in progress */

@@ -9,7 +9,7 @@
 #include "proxy/catalog/catalog_canary.h"
 #include "proxy/catalog/catalog_route.h"
 #include "proxy/request/modules/proxy_fallback.h"
-#include "script/programs/script_reload.h"
+#include "script/modules/script_reload.h"
 
 /* Clients that are told to reconnect do so at once. So the connections close in batches, which
  * together take at most BATCHES * BATCH_INTERVAL_MS. */
@@ -17,7 +17,7 @@ enum { CHECK_INTERVAL_MS = 1000, BATCH_INTERVAL_MS = 100, BATCHES = 30, BATCH_MI
 
 struct key {
     const struct catalog_route *route;
-    const struct script_program *program;
+    const struct route_modules *program;
     const struct module_restart_kind *kind;
     json_t *policies;   /* of the namespace; the group holds a reference. May be NULL */
     size_t was_changed; /* nonzero: they changed during the request. The type leaves no padding */

@@ -134,7 +134,7 @@ bool module_retry_request(void *request)
     struct proxy_request *r = request;
     struct proxy_modules *m = r->modules;
     const bool has_body = r->upload.buffered || r->down->request->no_body;
-    m->is_retrying = m->saved != NULL && script_program_may_retry(r->program) &&
+    m->is_retrying = m->saved != NULL && route_modules_may_retry(r->program) &&
                      m->saved->count < RETRIES_MAX && has_body && !m->x.response_sent &&
                      !(r->grpc.expired && has_own_deadline(r));
     return m->is_retrying;

@@ -88,7 +88,7 @@ static bool expose_upgrade(struct proxy_request *r)
     const struct str upgrade = proxy_headers_upgrade(r->down->request);
     if (upgrade.len == 0)
         return true;
-    if (script_program_may_read_messages(r->program))
+    if (route_modules_may_read_messages(r->program))
         (void)http_head_remove(&r->headers, STR("Sec-WebSocket-Extensions"));
     return http_head_add(&r->headers, &r->down->arena, STR("Upgrade"), upgrade);
 }
@@ -183,7 +183,7 @@ static bool begin_run(struct proxy_request *r)
         arena_init(&m->arena, r->proxy->options.module_memory);
     m->x.arena = &m->arena;
     const bool may_restart =
-        script_program_may_retry(r->program) || script_program_may_await(r->program);
+        route_modules_may_retry(r->program) || route_modules_may_await(r->program);
     if ((may_restart && !module_retry_save(r)) || !fill_exchange(r))
         return false;
     r->run = script_run_create(r->program, &m->x);
@@ -454,7 +454,7 @@ void proxy_modules_finish(struct proxy_request *r)
 {
     struct proxy_modules *m = r->modules;
     if (m == NULL) {
-        script_program_unref(r->program); /* from RETAIN_PROGRAM */
+        route_modules_unref(r->program); /* from RETAIN_PROGRAM */
         r->program = NULL;
         return;
     }
@@ -483,7 +483,7 @@ void proxy_modules_finish(struct proxy_request *r)
         buf_finish(&m->sent_bodies[i]);
     body_budget_release(&m->claim);
     arena_finish(&m->arena);
-    script_program_unref(r->program);
+    route_modules_unref(r->program);
     r->modules = NULL;
     r->program = NULL;
     r->segment = NULL;

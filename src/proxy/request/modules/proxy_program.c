@@ -11,7 +11,7 @@
 #include "proxy/request/proxy_error.h"
 #include "proxy/request/proxy_state.h"
 #include "script/jsc/jsc_library.h"
-#include "script/programs/script_reload.h"
+#include "script/modules/script_reload.h"
 
 static enum proxy_action fail_to_load(struct proxy_request *r, const struct err *e)
 {
@@ -44,9 +44,9 @@ static void on_started(struct script_waiter *w)
 }
 
 /* Returns the route's current program, or NULL with e set. */
-static struct script_program *find_program(struct proxy_request *r, struct err *e)
+static struct route_modules *find_program(struct proxy_request *r, struct err *e)
 {
-    struct script_program *program = NULL;
+    struct route_modules *program = NULL;
     struct catalog_route *route = proxy_program_route(r);
     if (catalog_route_canary(route) != NULL)
         program = module_canary_choose(r);
@@ -66,12 +66,12 @@ static bool has_fallback(const struct proxy_request *r)
 static bool choose_again(struct proxy_request *r, bool wants_newest, struct err *e)
 {
     r->canary = NULL;
-    struct script_program *program = find_program(r, e);
+    struct route_modules *program = find_program(r, e);
     if (program == NULL)
         return false;
-    struct script_program *previous = r->program;
-    r->program = script_program_ref(wants_newest ? script_reload_newest(program) : program);
-    script_program_unref(previous);
+    struct route_modules *previous = r->program;
+    r->program = route_modules_ref(wants_newest ? script_reload_newest(program) : program);
+    route_modules_unref(previous);
     return true;
 }
 
@@ -98,9 +98,8 @@ enum proxy_action proxy_program_wait(struct proxy_request *r)
     const struct err *why = script_start_error(r->program);
     if (why != NULL)
         return fail_to_load(r, why);
-    r->segment = script_program_segments(r->program);
-    r->functions =
-        r->segment != NULL ? r->segment->functions : script_program_functions(r->program);
+    r->segment = route_modules_segments(r->program);
+    r->functions = r->segment != NULL ? r->segment->functions : route_modules_functions(r->program);
     return PROXY_NEXT;
 }
 
@@ -115,10 +114,10 @@ enum proxy_action proxy_program_retain(struct proxy_request *r)
     struct err e;
     if (r->held != NULL && (!has_held_modules(r) || !proxy_program_is_available(r)))
         return PROXY_NEXT;
-    struct script_program *program =
+    struct route_modules *program =
         catalog_route_link(proxy_program_route(r), catalog_lookup_vm(r->proxy->catalog), &e);
     if (program != NULL)
-        r->program = script_program_ref(program);
+        r->program = route_modules_ref(program);
     return PROXY_NEXT;
 }
 
@@ -139,8 +138,8 @@ enum proxy_action proxy_program_link(struct proxy_request *r)
     const enum proxy_action checked = proxy_hops_check_fetches(r);
     if (checked != PROXY_NEXT)
         return checked;
-    struct script_program *retained = r->program; /* released with the request if it fails here */
-    struct script_program *program = retained;
+    struct route_modules *retained = r->program; /* released with the request if it fails here */
+    struct route_modules *program = retained;
     uint64_t probe = 0;
     /* The route may have lost its program: its only module was a namespace validator that has been
      * removed. */
@@ -157,7 +156,7 @@ enum proxy_action proxy_program_link(struct proxy_request *r)
         return proxy_error_reject(r, PROXY_CODE_ROUTE_CHANGED,
                                   "route changed during the request; try again", (struct str){0});
     }
-    const uint32_t retry_after_s = script_program_admit(program);
+    const uint32_t retry_after_s = route_modules_admit(program);
     if (retry_after_s > 0)
         return module_call_shed(r, retry_after_s);
     r->modules = arena_alloc(&r->down->arena, sizeof(*r->modules));
@@ -165,7 +164,7 @@ enum proxy_action proxy_program_link(struct proxy_request *r)
         return proxy_error_out_of_memory(r);
     r->modules->request = r;
     r->modules->probe = probe;
-    r->program = script_program_ref(program);
-    script_program_unref(retained);
+    r->program = route_modules_ref(program);
+    route_modules_unref(retained);
     return proxy_program_wait(r);
 }

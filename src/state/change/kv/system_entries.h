@@ -38,7 +38,7 @@ enum system_entries_kind { /* Name -> value of each kind: */
                             * (apply_barrier.c) */
                            SYSTEM_ENTRIES_SERVING,
                            /* node -> {"hash": text} of its last init_resources, and its "ports"
-                            * (programs/server/init/init_node.c) */
+                            * (control/file_sync/init_node.c) */
                            SYSTEM_ENTRIES_INIT_HASH,
                            /* a module's store key -> see programs/server/jobs/schedule_state.h */
                            SYSTEM_ENTRIES_SCHEDULE,
@@ -54,7 +54,7 @@ enum system_entries_kind { /* Name -> value of each kind: */
                            SYSTEM_ENTRIES_CANARY,
                            /* writer number -> see state/quota/quota_writer.h */
                            SYSTEM_ENTRIES_QUOTA_WRITER,
-                           /* see programs/server/init/init_files.c */
+                           /* see control/file_sync/init_files.c */
                            SYSTEM_ENTRIES_WATCHED_FILES,
 };
 

@@ -1,6 +1,6 @@
 #include "config/file/config.h"
 #include "core/base/container.h"
-#include "core/codec/json/yaml.h"
+#include "core/codec/yaml/yaml.h"
 #include "testing.h"
 
 /* Returns a serialized configuration with the keys in yaml. */

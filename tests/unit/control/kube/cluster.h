@@ -10,7 +10,7 @@
 #include "control/kube/kube_state.h"
 #include "core/codec/json/json.h"
 #include "core/codec/json/json_path.h"
-#include "core/codec/json/yaml.h"
+#include "core/codec/yaml/yaml.h"
 
 enum { CLUSTER_ID_SIZE = 1024, CLUSTER_ROUNDS_MAX = 100 };
 

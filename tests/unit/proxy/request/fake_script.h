@@ -7,8 +7,8 @@
 #include "core/base/now.h"
 #include "http/websocket_stats.h"
 #include "script/host/host_pubsub_events.h"
-#include "script/programs/script_reload.h"
-#include "script/programs/script_state_fault.h"
+#include "script/modules/script_reload.h"
+#include "script/modules/script_state_fault.h"
 #include "script/vm/script_clock.h"
 #include "testing.h"
 
@@ -40,22 +40,22 @@ struct fake_script {
 };
 static struct fake_script fake_script;
 
-struct script_program {
+struct route_modules {
     unsigned refs;
     struct fake_script snapshot;
 };
 
 struct script_run {
-    struct script_program *program;
+    struct route_modules *program;
     struct script_exchange *x;
     enum script_function function;
     script_done_fn done;
     void *user;
 };
 
-enum err_code script_program_create(struct script_vm *vm, const struct model_route *route,
-                                    const struct model_module *const *modules, size_t count,
-                                    struct script_program **ret, struct err *e)
+enum err_code route_modules_create(struct script_vm *vm, const struct model_route *route,
+                                   const struct model_module *const *modules, size_t count,
+                                   struct route_modules **ret, struct err *e)
 {
     (void)vm;
     (void)route;
@@ -65,7 +65,7 @@ enum err_code script_program_create(struct script_vm *vm, const struct model_rou
         assert_non_null(modules[i]->name);
     if (fake_script.link_fails)
         return err_set(e, ERR_INVALID, "module %s: boom", modules[0]->name);
-    struct script_program *p = mem_alloc(sizeof(*p));
+    struct route_modules *p = mem_alloc(sizeof(*p));
     p->refs = 1;
     p->snapshot = fake_script;
     fake_script.programs++;
@@ -100,7 +100,7 @@ void script_vm_note_contention(struct script_vm *vm)
     (void)vm;
 }
 
-uint32_t script_program_admit(const struct script_program *p)
+uint32_t route_modules_admit(const struct route_modules *p)
 {
     (void)p;
     return 0;
@@ -133,33 +133,33 @@ uint64_t script_vm_limit_hits(const struct script_vm *vm, enum script_limit limi
     return 0;
 }
 
-uint64_t script_program_fingerprint(const struct model_route *route,
-                                    const struct model_module *const *modules, size_t count)
+uint64_t route_modules_fingerprint(const struct model_route *route,
+                                   const struct model_module *const *modules, size_t count)
 {
     (void)route;
     (void)modules;
     return 2 + count;
 }
 
-size_t script_program_body_max(const struct script_program *p)
+size_t route_modules_body_max(const struct route_modules *p)
 {
     (void)p;
     return FAKE_SCRIPT_BODY_MAX;
 }
 
-void script_program_count_body_limit(const struct script_program *p)
+void route_modules_count_body_limit(const struct route_modules *p)
 {
     (void)p;
     fake_script.bodies_refused++;
 }
 
-struct script_program *script_program_ref(struct script_program *p)
+struct route_modules *route_modules_ref(struct route_modules *p)
 {
     p->refs++;
     return p;
 }
 
-void script_program_unref(struct script_program *p)
+void route_modules_unref(struct route_modules *p)
 {
     if (p == NULL || --p->refs > 0)
         return;
@@ -176,38 +176,38 @@ bool script_run_must_queue_cancel(const struct script_run *r, bool is_disconnect
 }
 
 /* Top-level code never awaits here. */
-bool script_start_is_pending(const struct script_program *p)
+bool script_start_is_pending(const struct route_modules *p)
 {
     (void)p;
     return false;
 }
 
-const struct err *script_start_error(const struct script_program *p)
+const struct err *script_start_error(const struct route_modules *p)
 {
     (void)p;
     return NULL;
 }
 
-uint64_t script_start_failed_ns(const struct script_program *p)
+uint64_t script_start_failed_ns(const struct route_modules *p)
 {
     (void)p;
     return now_mono_ns();
 }
 
-void script_start_wait(struct script_program *p, struct script_waiter *w)
+void script_start_wait(struct route_modules *p, struct script_waiter *w)
 {
     (void)p;
     (void)w;
     fail_msg("nothing is to be waited for");
 }
 
-const struct script_segment *script_program_segments(const struct script_program *p)
+const struct script_segment *route_modules_segments(const struct route_modules *p)
 {
     (void)p;
     return NULL;
 }
 
-uint32_t script_program_functions(const struct script_program *p)
+uint32_t route_modules_functions(const struct route_modules *p)
 {
     uint32_t functions = 0;
     for (unsigned f = 0; f < SCRIPT_FUNCTION_COUNT; f++)
@@ -216,61 +216,60 @@ uint32_t script_program_functions(const struct script_program *p)
     return functions;
 }
 
-bool script_program_reads_request_body(const struct script_program *p)
+bool route_modules_reads_request_body(const struct route_modules *p)
 {
     return p->snapshot.reads_request_body;
 }
 
-enum script_body_need script_program_body_need(const struct script_program *p)
+enum script_body_need route_modules_body_need(const struct route_modules *p)
 {
     (void)p;
     return SCRIPT_BODY_REQUIRED;
 }
 
-const json_t *script_program_unread_types(const struct script_program *p)
+const json_t *route_modules_unread_types(const struct route_modules *p)
 {
     (void)p;
     return NULL;
 }
 
-bool script_program_reads_response_body(const struct script_program *p)
+bool route_modules_reads_response_body(const struct route_modules *p)
 {
     return p->snapshot.reads_response_body;
 }
 
-bool script_program_needs_whole_response(const struct script_program *p)
+bool route_modules_needs_whole_response(const struct route_modules *p)
 {
     return p->snapshot.reads_response_body;
 }
 
-bool script_program_may_read_messages(const struct script_program *p)
+bool route_modules_may_read_messages(const struct route_modules *p)
 {
     (void)p;
     return false;
 }
 
-bool script_program_may_retry(const struct script_program *p)
+bool route_modules_may_retry(const struct route_modules *p)
 {
     (void)p;
     return false;
 }
 
-bool script_program_may_await(const struct script_program *p)
+bool route_modules_may_await(const struct route_modules *p)
 {
     (void)p;
     return false;
 }
 
 /* No instance is discarded here. */
-bool script_reload_is_needed(const struct script_program *p)
+bool script_reload_is_needed(const struct route_modules *p)
 {
     (void)p;
     return false;
 }
 
-struct script_program *script_reload_step(struct script_program **p,
-                                          const struct model_route *route,
-                                          const struct model_module *const *modules, size_t count)
+struct route_modules *script_reload_step(struct route_modules **p, const struct model_route *route,
+                                         const struct model_module *const *modules, size_t count)
 {
     (void)route;
     (void)modules;
@@ -278,21 +277,21 @@ struct script_program *script_reload_step(struct script_program **p,
     return *p;
 }
 
-struct script_program *script_reload_newest(struct script_program *p)
+struct route_modules *script_reload_newest(struct route_modules *p)
 {
     return p;
 }
 
-bool script_reload_has_failed(const struct script_program *p)
+bool script_reload_has_failed(const struct route_modules *p)
 {
     (void)p;
     return false;
 }
 
-struct script_run *script_run_create(struct script_program *p, struct script_exchange *x)
+struct script_run *script_run_create(struct route_modules *p, struct script_exchange *x)
 {
     struct script_run *r = mem_alloc(sizeof(*r));
-    r->program = script_program_ref(p);
+    r->program = route_modules_ref(p);
     r->x = x;
     buf_init(&x->response_body, 4096);
     fake_script.runs++;
@@ -319,7 +318,7 @@ void script_run_call(struct script_run *r, enum script_function f, struct str er
                      script_done_fn done, void *user)
 {
     assert_null(r->done);
-    assert_true(script_program_has(r->program, f));
+    assert_true(route_modules_has(r->program, f));
     fake_script.calls[f]++;
     if (f == SCRIPT_ERROR_HANDLER)
         (void)snprintf(fake_script.error_text, sizeof(fake_script.error_text), "%.*s",
@@ -390,7 +389,7 @@ bool host_pubsub_events_are_open(const struct script_run *r)
     return false;
 }
 
-bool script_state_fault_is_set(const struct script_program *p)
+bool script_state_fault_is_set(const struct route_modules *p)
 {
     (void)p;
     return false;
@@ -419,7 +418,7 @@ void script_run_detach(struct script_run *r)
     if (fake_script.pending == r)
         fake_script.pending = NULL;
     buf_finish(&r->x->response_body);
-    script_program_unref(r->program);
+    route_modules_unref(r->program);
     fake_script.runs--;
     free(r);
 }

@@ -92,7 +92,7 @@ static void run_form(struct fixture *f, const struct form *form)
     fixture_add(f, "m", form->type, form->source);
     fixture_link(f);
     for (unsigned i = 0; i < SCRIPT_FUNCTION_COUNT; i++)
-        assert_int_equal(script_program_has(f->program, (enum script_function)i),
+        assert_int_equal(route_modules_has(f->program, (enum script_function)i),
                          i == form->function);
     fixture_begin(f);
     f->x.has_upstream = form->function == SCRIPT_RESPONSE_MODIFIER;

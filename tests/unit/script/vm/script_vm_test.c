@@ -109,7 +109,7 @@ static void programs_are_replaced(void **state)
                    "any) { await asyncSleep(0.01); ctx.response().send('old'); }");
     fixture_begin(f);
     fixture_start_call(f, SCRIPT_REQUEST_HANDLER, "");
-    script_program_unref(f->program);
+    route_modules_unref(f->program);
     f->program = NULL;
     f->module_count = 0;
     free(f->modules[0].name);

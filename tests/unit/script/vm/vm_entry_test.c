@@ -208,7 +208,7 @@ static void terminations_trip_the_breaker(void **state)
     call_as(f, "a", "GET", 1);
     assert_int_equal(f->breaker_trips, 1);
     assert_string_equal(f->tripped_text, "default api m requestHandler 5");
-    assert_true(f->tripped_program == script_program_fingerprint(&f->route, f->list, 1));
+    assert_true(f->tripped_program == route_modules_fingerprint(&f->route, f->list, 1));
     fixture_destroy(f);
 }
 

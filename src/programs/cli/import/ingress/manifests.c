@@ -2,7 +2,7 @@
 
 #include "core/codec/base64.h"
 #include "core/codec/json/json_path.h"
-#include "core/codec/json/yaml.h"
+#include "core/codec/yaml/yaml.h"
 #include "programs/cli/term/value_file.h"
 
 bool manifests_detect(const json_t *value)

@@ -1,6 +1,6 @@
 /* Module chain check: validates the modules of a route together. It finds imports that the route
  * does not list or that a library lacks, several modules that choose the upstream, and functions
- * that are never called. js/runtime/program.ts and called.ts link by the same rules. Used by
+ * that are never called. js/runtime/route_modules.ts and called.ts link by the same rules. Used by
  * change/, doctor and dgate-runtime. */
 #ifndef STATE_CHANGE_VALIDATE_MODULES_CHANGE_CHAIN_H
 #define STATE_CHANGE_VALIDATE_MODULES_CHANGE_CHAIN_H

@@ -9,7 +9,7 @@ struct route_index;
 struct validation_cache;
 
 /* Adds only warnings. It reads a bounded number of stored resources for each namespace. The
- * configuration file has a check of its own (programs/server/init/init_gaps.h). */
+ * configuration file has a check of its own (control/file_sync/init_gaps.h). */
 void change_gaps_check(const struct change_hosts_request *r, struct validation_cache *facts,
                        struct route_index *routes, const struct change_server *server);
 

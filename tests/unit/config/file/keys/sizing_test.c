@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "config/file/keys/sizing.h"
-#include "core/codec/json/yaml.h"
+#include "core/codec/yaml/yaml.h"
 #include "testing.h"
 
 #define AUTO "{workers: auto, limits: {module_heap_mb: auto}}"

@@ -1,6 +1,6 @@
 #include "config/file/reload/reloadable.h"
 #include "core/base/buf.h"
-#include "core/codec/json/yaml.h"
+#include "core/codec/yaml/yaml.h"
 #include "testing.h"
 
 static struct config *make(const char *text)

@@ -1,0 +1,13 @@
+/* YAML error messages: turns libyaml errors into advice for the author. Private to yaml.c. */
+#ifndef CORE_CODEC_YAML_YAML_ERROR_H
+#define CORE_CODEC_YAML_YAML_ERROR_H
+
+#include <yaml.h>
+
+#include "core/base/err.h"
+#include "core/base/str.h"
+
+/* Sets e to "line 3: ..." for the error that parser found in text. */
+void yaml_error_explain(const yaml_parser_t *parser, struct str text, struct err *e);
+
+#endif

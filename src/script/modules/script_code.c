@@ -1,0 +1,64 @@
+#include "script/modules/script_code.h"
+
+#include <stdlib.h>
+
+#include "config/model/modules/module_wasm.h"
+#include "core/base/mem.h"
+#include "core/codec/json/json.h"
+#include "script/vm/realm.h"
+#include "script/vm/script_vm.h"
+
+static struct str key_of(json_t *const *js)
+{
+    return (struct str){(const char *)js, sizeof(json_t *)};
+}
+
+struct script_code *script_code_acquire(struct realm *realm, const struct model_module *m)
+{
+    json_t *js = json_object_get(m->compiled, "js");
+    struct hmap_node *n = hmap_get(&realm->codes, key_of(&js));
+    struct script_code *code =
+        n != NULL ? container_of(n, struct script_code, node) : mem_alloc(sizeof(*code));
+    if (n == NULL) {
+        code->js = json_incref(js);
+        code->map = json_incref(json_object_get(m->compiled, "map"));
+        code->wasm = json_incref(module_wasm_files(m->compiled));
+        code->version = ++realm->vm->codes_created;
+        hmap_add(&realm->codes, &code->node, key_of(&code->js));
+    }
+    code->refs++;
+    return code;
+}
+
+void script_code_release(struct realm *realm, struct script_code *code)
+{
+    if (--code->refs > 0)
+        return;
+    hmap_remove(&realm->codes, &code->node);
+    json_decref(code->js);
+    json_decref(code->map);
+    json_decref(code->wasm);
+    free(code);
+    if (realm->codes.count == 0) {
+        hmap_finish(&realm->codes);
+        hmap_init(&realm->codes);
+    }
+}
+
+void script_code_format_url(const struct script_code *code, uint64_t program, const char *module,
+                            char ret[SCRIPT_CODE_URL_SIZE])
+{
+    (void)snprintf(ret, SCRIPT_CODE_URL_SIZE, "dgate:%llu.%llu/%s", (unsigned long long)program,
+                   (unsigned long long)code->version, module);
+}
+
+bool script_code_parse_url(struct str url, uint64_t *ret_version, struct str *ret_module)
+{
+    const size_t dot = str_index(url, '.', 0);
+    const size_t slash = str_index(url, '/', 0);
+    if (!str_starts(url, STR("dgate:")) || dot >= slash || slash == url.len ||
+        !str_to_u64(str_slice(url, dot + 1, slash), UINT64_MAX, ret_version))
+        return false;
+    *ret_module = str_skip(url, slash + 1);
+    return true;
+}
