@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/buf.h"
+#include "state/commit/format_floor.h"
 #include "state/commit/history.h"
 #include "state/commit/owner_history.h"
 #include "state/commit/state_machine_op.h"
@@ -272,8 +273,11 @@ static bool update_max_format(void *user, struct str key, struct str value)
 
 enum err_code state_machine_write_format(struct state_machine *r, struct err *e)
 {
+    const enum err_code code = format_floor_record(r->w, e);
+    if (code != ERR_OK)
+        return code;
     if (r->format_may_fall) {
-        struct max_format g = {.found = STORE_FORMAT_FIRST, .upper_bound = r->format};
+        struct max_format g = {.found = FORMAT_FLOOR, .upper_bound = r->format};
         store_write_each(r->w, STORE_META, STR("needs\0"), update_max_format, &g);
         r->format = g.found;
     }
@@ -312,6 +316,8 @@ void state_machine_begin(struct state_machine *r, struct store_write *w)
     *r = (struct state_machine){.w = w,
                                 .revision = store_write_get_number(w, STR("revision")),
                                 .format = store_write_get_number(w, STR("format"))};
+    if (r->format < FORMAT_FLOOR)
+        r->format = FORMAT_FLOOR;
     r->hash = store_write_get(w, STORE_META, STR("hash"), &value) ? store_u64_of(value) : start;
     r->log_bytes = store_write_usage(w).tables[STORE_LOG];
     r->history_bytes = store_write_get_number(w, STR("history_bytes"));

@@ -3,8 +3,9 @@
  * equal histories produce equal stores. Internal to engine/ and cluster/.
  *
  * META keys; numbers are big-endian u64:
- *   "format"          store format: the highest that a resource needs
- *   "needs\0" KEY     the format that resource KEY needs, if above the first
+ *   "format"          store format: the highest of the "needs\0" records
+ *   "needs\0" KEY     the format that resource KEY needs, if above the floor; and the floor itself,
+ *                     see state/commit/format_floor.h
  *   "revision"        revision of the last change
  *   "hash"            64-bit FNV-1a of all applied changes: for each its revision, operations
  *                     (type, table, key, value) and log entry, with their lengths. Equal

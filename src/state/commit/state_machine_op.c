@@ -5,6 +5,7 @@
 
 #include "core/base/buf.h"
 #include "core/base/mem.h"
+#include "state/commit/format_floor.h"
 #include "state/commit/set_members.h"
 #include "state/commit/writer_records.h"
 #include "state/store/store_encryption.h"
@@ -73,8 +74,8 @@ static enum err_code write_value(struct state_machine *r, const struct engine_op
 static enum err_code record_format(struct state_machine *r, const struct engine_op *op,
                                    struct err *e)
 {
-    const bool newer = op->type == ENGINE_PUT && op->format > STORE_FORMAT_FIRST;
-    if (op->table != STORE_RESOURCES || (!newer && r->format == STORE_FORMAT_FIRST))
+    const bool newer = op->type == ENGINE_PUT && op->format > FORMAT_FLOOR;
+    if (op->table != STORE_RESOURCES)
         return ERR_OK;
     struct buf key;
     size_t removed = 0;
@@ -82,7 +83,7 @@ static enum err_code record_format(struct state_machine *r, const struct engine_
     buf_init(&key, STORE_KEY_MAX);
     const bool fits = buf_add(&key, STR("needs\0")) && buf_add(&key, op->key);
     /* Finding the new format reads what all resources need, so it must be rare. */
-    if (fits && (!newer || op->format < r->format) &&
+    if (fits && r->format > FORMAT_FLOOR && (!newer || op->format < r->format) &&
         (op->type == ENGINE_DELETE_PREFIX ||
          store_write_get_number(r->w, buf_str(&key)) >= r->format))
         r->format_may_fall = true;

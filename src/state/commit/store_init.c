@@ -6,6 +6,7 @@
 
 #include "core/base/container.h"
 #include "core/base/log.h"
+#include "state/commit/format_floor.h"
 #include "state/commit/history.h"
 #include "state/commit/set_members.h"
 #include "state/store/store_checksum.h"
@@ -81,8 +82,15 @@ static enum err_code prepare(struct store *store, bool reset_position, uint64_t 
         return code;
     ret->revision = store_write_get_number(w, STR("revision"));
     code = store_clock_begin(w, &ret->clock, &changed, e);
-    if (code == ERR_OK && !store_write_get(w, STORE_META, STR("cluster_id"), &value)) {
+    const bool is_new = !store_write_get(w, STORE_META, STR("cluster_id"), &value);
+    if (code == ERR_OK && is_new) {
         code = make_cluster_id(w, e);
+        changed = true;
+    }
+    /* A node gets the floor with the cluster's next change. If it cannot run beside the other nodes,
+     * their release still opens its store. */
+    if (code == ERR_OK && (is_new || log == 0) && !format_floor_is_recorded(w)) {
+        code = format_floor_record(w, e);
         changed = true;
     }
     if (code == ERR_OK && reset_position)

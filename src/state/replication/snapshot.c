@@ -7,6 +7,7 @@
 #include "core/codec/compressor.h"
 #include "core/codec/content_coding.h"
 #include "core/io/ipc.h"
+#include "state/commit/format_floor.h"
 #include "state/commit/store_damage.h"
 #include "state/replication/log_applier.h"
 #include "state/store/store_checksum.h"
@@ -284,6 +285,8 @@ enum err_code snapshot_load(struct store *store, const struct snapshot_input *in
         code = store_encryption_check(w, e);
     if (code == ERR_OK && own != NULL)
         code = check_lineage(own, w, &in->position, e);
+    if (code == ERR_OK)
+        code = format_floor_record(w, e);
     if (code == ERR_OK && has_clock)
         code = store_put(w, STORE_META, CLOCK_KEY, (struct str){clock, value.len}, e);
     if (code == ERR_OK) /* nodes that joined under different CAs name the log differently */

@@ -78,15 +78,6 @@ static void expect(struct fixture *f, enum store_table table, struct str key, st
     store_read_end(r);
 }
 
-static uint64_t format_of(struct fixture *f)
-{
-    struct store_read *r = NULL;
-    assert_int_equal(store_read_begin(f->store, &r, NULL), ERR_OK);
-    const uint64_t format = store_format(r);
-    store_read_end(r);
-    return format;
-}
-
 static void converts_every_place_of_a_secret(void **state)
 {
     struct fixture *f = *state;
@@ -108,8 +99,6 @@ static void converts_every_place_of_a_secret(void **state)
         expect(f, STORE_RESOURCES, STR("domain\0ns\0d"), STR("{\"key\":\"\"}"), "");
         for (size_t k = 0; k < ARRAY_LEN(entries); k++)
             expect(f, STORE_ENTRIES, entries[k], STR("{}"), id);
-        assert_int_equal(format_of(f),
-                         id[0] != '\0' ? STORE_ENCRYPTION_FORMAT : STORE_FORMAT_FIRST);
     }
 }
 

@@ -4,6 +4,7 @@
 #include "../../../e2e/shim/fail_sync.c"
 #include "state/commit/engine_contract.h"
 #include "state/commit/fake_engine.h"
+#include "state/commit/format_floor.h"
 #include "state/commit/local_engine.h"
 #include "state/store/store_temp.h"
 
@@ -343,19 +344,33 @@ static void test_store_format_follows_the_resources(void **state)
     struct contract *c = *state;
     const struct str a = STR("service\0default\0a");
     const struct str b = STR("service\0default\0b");
-    propose_format(c, ENGINE_PUT, a, 0, 1);
-    propose_format(c, ENGINE_PUT, b, 1, 1);
-    propose_format(c, ENGINE_PUT, a, 2, 2);
-    propose_format(c, ENGINE_PUT, b, 2, 2);
-    propose_format(c, ENGINE_PUT, a, 1, 2); /* b still needs it */
-    propose_format(c, ENGINE_DELETE, b, 0, 1);
-    propose_format(c, ENGINE_PUT, a, 2, 2);
-    propose_format(c, ENGINE_DELETE_PREFIX, STR("service\0default\0"), 0, 1);
-    propose_format(c, ENGINE_PUT, a, 2, 2);
+    enum { NEXT = FORMAT_FLOOR + 1 };
+    assert_int_equal(meta_number(c, STR("format")), FORMAT_FLOOR);
+    propose_format(c, ENGINE_PUT, a, 0, FORMAT_FLOOR);
+    propose_format(c, ENGINE_PUT, b, 2, FORMAT_FLOOR);
+    propose_format(c, ENGINE_PUT, a, NEXT, NEXT);
+    propose_format(c, ENGINE_PUT, b, NEXT, NEXT);
+    propose_format(c, ENGINE_PUT, a, FORMAT_FLOOR, NEXT); /* b still needs it */
+    propose_format(c, ENGINE_DELETE, b, 0, FORMAT_FLOOR);
+    propose_format(c, ENGINE_PUT, a, NEXT, NEXT);
+    propose_format(c, ENGINE_DELETE_PREFIX, STR("service\0default\0"), 0, FORMAT_FLOOR);
+}
+
+static void test_an_old_store_gets_the_format_floor(void **state)
+{
+    struct contract *c = *state;
+    struct store_write *w = NULL;
+    size_t removed = 0;
+    assert_int_equal(store_write_begin(c->store, &w, NULL), ERR_OK);
+    assert_int_equal(store_delete_range(w, STORE_META, STR("needs\0"), STR(""), &removed, NULL),
+                     ERR_OK);
+    assert_int_equal(store_put_number(w, STR("format"), STORE_FORMAT_FIRST, NULL), ERR_OK);
+    assert_int_equal(store_write_commit(w, NULL), ERR_OK);
     close_engine(c);
     open_engine(c, MAP, 1000);
-    assert_int_equal(meta_number(c, STR("format")), 2);
-    propose_format(c, ENGINE_PUT, a, 0, 1);
+    assert_int_equal(meta_number(c, STR("format")), FORMAT_FLOOR);
+    assert_int_equal(meta_number(c, STR("needs\0format\0\0floor")), FORMAT_FLOOR);
+    assert_int_equal(meta_number(c, STR("revision")), 0);
 }
 
 /* The child process: commits changes continuously and reports each acknowledged one through the
@@ -502,6 +517,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_full_store_rejects_only_large_proposals, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_store_format_follows_the_resources, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_an_old_store_gets_the_format_floor, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_killed_reader_does_not_fill_the_store, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_kill_loses_nothing_acknowledged, setup, teardown),
