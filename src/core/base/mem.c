@@ -1,6 +1,7 @@
 #include "core/base/mem.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -53,4 +54,21 @@ char *mem_dup(const void *p, size_t size)
 char *mem_strdup(const char *s)
 {
     return mem_dup(s, strlen(s));
+}
+
+char *mem_vprintf(const char *fmt, va_list args)
+{
+    char *text = NULL;
+    if (vasprintf(&text, fmt, args) < 0)
+        abort();
+    return text;
+}
+
+char *mem_printf(const char *fmt, ...)
+{
+    va_list args;
+    va_start(args, fmt);
+    char *text = mem_vprintf(fmt, args);
+    va_end(args);
+    return text;
 }

@@ -4,6 +4,7 @@
 #ifndef CORE_BASE_MEM_H
 #define CORE_BASE_MEM_H
 
+#include <stdarg.h>
 #include <stddef.h>
 
 /* MEM_RECYCLE enables free lists. It is off under AddressSanitizer, so that use after free is
@@ -33,5 +34,11 @@ char *mem_dup(const void *p, size_t size) __attribute__((malloc, returns_nonnull
 
 /* Copies the string s, which must not be NULL. */
 char *mem_strdup(const char *s) __attribute__((malloc, returns_nonnull, nonnull));
+
+/* Returns the formatted string, of any length. Use a struct buf to limit untrusted input. */
+char *mem_printf(const char *fmt, ...)
+    __attribute__((malloc, returns_nonnull, format(printf, 1, 2)));
+char *mem_vprintf(const char *fmt, va_list args)
+    __attribute__((malloc, returns_nonnull, format(printf, 1, 0)));
 
 #endif

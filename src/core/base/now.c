@@ -6,6 +6,8 @@
 #include "core/base/paused_time.h"
 #include "core/base/time_units.h"
 
+enum { TEXT_SIZE = 64 };
+
 static struct timespec read_clock(clockid_t id)
 {
     struct timespec ts = {0};
@@ -53,4 +55,46 @@ void now_rfc3339(int64_t wall_ms, char out[NOW_RFC3339_SIZE])
     (void)gmtime_r(&seconds, &tm);
     size_t n = strftime(out, NOW_RFC3339_SIZE, "%Y-%m-%dT%H:%M:%S", &tm);
     (void)snprintf(out + n, NOW_RFC3339_SIZE - n, ".%03dZ", (int)ms);
+}
+
+/* Adds a fraction of a second, if text starts with one, to *ms. Returns the rest of text. */
+static const char *read_fraction(const char *text, int64_t *ms)
+{
+    int64_t digit_ms = 100;
+    if (*text != '.')
+        return text;
+    for (text++; *text >= '0' && *text <= '9'; text++) {
+        *ms += digit_ms * (*text - '0');
+        digit_ms /= 10;
+    }
+    return text;
+}
+
+/* strptime() allows 31 days in every month. timegm() moves the excess into the next. */
+static bool day_exists(const struct tm *at)
+{
+    struct tm day = {.tm_year = at->tm_year, .tm_mon = at->tm_mon, .tm_mday = at->tm_mday};
+    (void)timegm(&day);
+    return day.tm_mon == at->tm_mon;
+}
+
+bool now_parse_rfc3339(struct str text, unsigned flags, int64_t *ret_ms)
+{
+    char copy[TEXT_SIZE];
+    struct tm at = {0};
+    int64_t ms = 0;
+    if (text.len == 0 || text.len >= sizeof(copy))
+        return false;
+    memcpy(copy, text.p, text.len);
+    copy[text.len] = '\0';
+    const char *rest = strptime(copy, "%Y-%m-%d", &at);
+    if (rest != NULL && (*rest != '\0' || (flags & NOW_PARSE_DATE) == 0)) {
+        rest = strptime(rest, "T%H:%M:%S", &at);
+        rest = rest != NULL ? strptime(read_fraction(rest, &ms), "%z", &at) : NULL;
+    }
+    if (rest != copy + text.len || ((flags & NOW_PARSE_STORED) == 0 && !day_exists(&at)))
+        return false;
+    const long utc_offset = at.tm_gmtoff; /* timegm() sets it to 0 */
+    *ret_ms = ((int64_t)timegm(&at) - utc_offset) * MS_PER_S + ms;
+    return true;
 }

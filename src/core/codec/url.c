@@ -396,25 +396,48 @@ bool url_decode(struct buf *b, struct str s, bool plus)
     return true;
 }
 
-bool url_encode(struct buf *b, struct str s)
+const struct url_class URL_CLASS_UNRESERVED = {.char_class = CHAR_CLASS_UNRESERVED};
+const struct url_class URL_CLASS_PATH = {.char_class = CHAR_CLASS_PATH};
+
+static inline bool is_kept(char c, const struct url_class *class)
 {
-    size_t size = s.len;
-    for (size_t i = 0; i < s.len; i++)
-        if (!char_class_is(s.p[i], CHAR_CLASS_UNRESERVED))
-            size += 2;
-    char *to = buf_reserve(b, size);
-    if (to == NULL)
-        return false;
+    const unsigned char octet = (unsigned char)c;
+    const bool is_in = class->char_class != 0 ? char_class_is(c, class->char_class)
+                                              : octet >= class->first && octet <= class->last;
+    return is_in && !class->except[octet];
+}
+
+char *url_encode_to(char *to, struct str s, const struct url_class *class)
+{
     for (size_t i = 0; i < s.len; i++) {
-        if (char_class_is(s.p[i], CHAR_CLASS_UNRESERVED)) {
+        if (is_kept(s.p[i], class)) {
             *to++ = s.p[i];
         } else {
             write_escape(to, (unsigned char)s.p[i]);
             to += 3;
         }
     }
-    buf_added(b, size);
+    return to;
+}
+
+bool url_encode_as(struct buf *b, struct str s, const struct url_class *class)
+{
+    size_t size = s.len;
+    for (size_t i = 0; i < s.len; i++)
+        if (!is_kept(s.p[i], class))
+            size += 2;
+    if (size == s.len)
+        return buf_add(b, s);
+    char *to = buf_reserve(b, size);
+    if (to == NULL)
+        return false;
+    buf_added(b, (size_t)(url_encode_to(to, s, class) - to));
     return true;
+}
+
+bool url_encode(struct buf *b, struct str s)
+{
+    return url_encode_as(b, s, &URL_CLASS_UNRESERVED);
 }
 
 bool url_add_param(struct buf *b, const char *name, struct str value)

@@ -74,8 +74,29 @@ bool url_path_has_hidden_dot_segment(struct str path);
  * Returns false if b is full. */
 bool url_decode(struct buf *b, struct str s, bool plus) __attribute__((warn_unused_result));
 
-/* Appends s with all but unreserved octets percent-encoded. Returns false if b is full. */
+/* The octets that percent-encoding keeps: those of char_class (char_class.h) or, if that is 0, those
+ * from first to last. The octets in except are encoded anyway. */
+struct url_class {
+    unsigned char char_class;
+    unsigned char first;
+    unsigned char last;
+    bool except[256];
+};
+
+extern const struct url_class URL_CLASS_UNRESERVED; /* RFC 3986 section 2.3 */
+extern const struct url_class URL_CLASS_PATH;       /* pchar and "/", but not "%" */
+
+/* Appends s with the octets outside the class percent-encoded, in upper case. Returns false and
+ * leaves b unchanged if it is full. */
+bool url_encode_as(struct buf *b, struct str s, const struct url_class *class)
+    __attribute__((warn_unused_result));
+
+/* The same for URL_CLASS_UNRESERVED. */
 bool url_encode(struct buf *b, struct str s) __attribute__((warn_unused_result));
+
+/* Like url_encode_as(), into memory with three bytes for each octet to encode. Returns the end of
+ * the output. */
+char *url_encode_to(char *to, struct str s, const struct url_class *class);
 
 /* Appends "&name=" and the encoded value. Returns false if b is full. */
 bool url_add_param(struct buf *b, const char *name, struct str value)

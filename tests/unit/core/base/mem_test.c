@@ -27,6 +27,20 @@ static void test_dup(void **state)
     free(p);
 }
 
+static void test_printf(void **state)
+{
+    (void)state;
+    char *p = mem_printf("%s/%03d", "a", 7);
+    assert_string_equal(p, "a/007");
+    free(p);
+    p = mem_printf("%s", "");
+    assert_string_equal(p, "");
+    free(p);
+    p = mem_printf("%*s", 100000, "x");
+    assert_int_equal(strlen(p), 100000);
+    free(p);
+}
+
 static void allocate_nothing(void *arg)
 {
     (void)arg;
@@ -44,6 +58,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_zeroed),
         cmocka_unit_test(test_dup),
+        cmocka_unit_test(test_printf),
         cmocka_unit_test(test_aborts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

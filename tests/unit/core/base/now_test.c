@@ -31,6 +31,51 @@ static void test_rfc3339(void **state)
     assert_int_equal(out[strlen(out) - 1], 'Z');
 }
 
+static void test_parse(void **state)
+{
+    (void)state;
+    enum { BAD = -7 };
+    static const struct {
+        const char *text;
+        unsigned flags;
+        int64_t ms;
+    } cases[] = {
+        {"1970-01-01T00:00:10Z", 0, 10000},
+        {"1970-01-01T00:00:10.5Z", 0, 10500},
+        {"1970-01-01T00:00:10.123999999Z", 0, 10123},
+        {"1970-01-01T01:30:10+01:30", 0, 10000},
+        {"1969-12-31T16:00:10-08:00", 0, 10000},
+        {"1969-12-31T23:59:59.999Z", 0, -1},
+        {"2000-02-29T00:00:00Z", 0, 951782400000},
+        {"2016-12-31T23:59:60Z", 0, 1483228800000}, /* a leap second */
+        {"9999-12-31T23:59:59.999Z", 0, 253402300799999},
+        {"2000-02-29", NOW_PARSE_DATE, 951782400000},
+        {"2000-02-29T00:00:01Z", NOW_PARSE_DATE, 951782401000},
+        {"2100-02-29T00:00:00Z", NOW_PARSE_STORED, 4107542400000},
+        {"2100-02-29", NOW_PARSE_DATE | NOW_PARSE_STORED, 4107542400000},
+        {"2100-02-29T00:00:00Z", 0, BAD},
+        {"2027-04-31", NOW_PARSE_DATE, BAD},
+        {"2027-13-01", NOW_PARSE_DATE | NOW_PARSE_STORED, BAD},
+        {"2027-01-00T00:00:00Z", 0, BAD},
+        {"2027-01-31T24:00:00Z", 0, BAD},
+        {"2027-01-31", 0, BAD},
+        {"2027-01-31T12:00:00", NOW_PARSE_DATE, BAD},
+        {"2027-01-31 12:00:00Z", 0, BAD},
+        {"2027-01-31T12:00:00+1", 0, BAD},
+        {"2027-01-31T12:00:00Zx", 0, BAD},
+        {"2027-01-31T12:00:00.0000000000000000000000000000000000000000000Z", 0, BAD},
+        {"", NOW_PARSE_DATE, BAD},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        int64_t ms = BAD;
+        assert_int_equal(now_parse_rfc3339(str_of(cases[i].text), cases[i].flags, &ms),
+                         cases[i].ms != BAD);
+        assert_int_equal(ms, cases[i].ms);
+    }
+    int64_t ms = 0;
+    assert_false(now_parse_rfc3339(STR("2027-01-31\0x"), NOW_PARSE_DATE, &ms));
+}
+
 static void test_clocks(void **state)
 {
     (void)state;
@@ -45,7 +90,7 @@ static void test_clocks(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_rfc3339),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_rfc3339), cmocka_unit_test(test_parse),
                                        cmocka_unit_test(test_clocks)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -192,6 +192,28 @@ static void test_encoding(void **state)
     buf_finish(&b);
 }
 
+static void test_encode_as(void **state)
+{
+    (void)state;
+    static const struct url_class visible = {.first = '!', .last = '~', .except = {['#'] = true}};
+    static const struct url_class any = {.last = 0xff, .except = {['%'] = true}};
+    const struct str text = STR("\0 !#%/~\x7f\xff");
+    char space[32];
+    struct buf b;
+    buf_init(&b, 19);
+    assert_true(url_encode_as(&b, (struct str){0}, &visible));
+    assert_true(url_encode_as(&b, text, &visible));
+    assert_false(url_encode_as(&b, STR("a"), &visible));
+    assert_false(url_encode_as(&b, STR(" "), &visible));
+    assert_str(buf_str(&b), "%00%20!%23%/~%7F%FF");
+    buf_clear(&b);
+    assert_true(url_encode_as(&b, text, &any));
+    assert_true(str_eq(buf_str(&b), STR("\0 !#%25/~\x7f\xff")));
+    *url_encode_to(space, text, &URL_CLASS_PATH) = '\0';
+    assert_string_equal(space, "%00%20!%23%25/~%7F%FF");
+    buf_finish(&b);
+}
+
 static void test_query_params(void **state)
 {
     (void)state;
@@ -221,7 +243,8 @@ int main(void)
         cmocka_unit_test(test_secure_schemes), cmocka_unit_test(test_path_too_large),
         cmocka_unit_test(test_urls),           cmocka_unit_test(test_invalid_urls),
         cmocka_unit_test(test_split_target),   cmocka_unit_test(test_split_authority),
-        cmocka_unit_test(test_encoding),       cmocka_unit_test(test_query_params),
+        cmocka_unit_test(test_encoding),       cmocka_unit_test(test_encode_as),
+        cmocka_unit_test(test_query_params),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
