@@ -2,7 +2,7 @@
 
 #include <errno.h>
 
-#include "config/file/file_text.h"
+#include "core/base/file.h"
 #include "core/base/log.h"
 #include "core/base/private_file.h"
 #include "process/launch_store.h"
@@ -102,7 +102,7 @@ enum err_code server_keys_read_file(const struct config *c, const char *path, st
     const struct keyring keys = server_keys_of(c);
     const size_t start = out->len;
     buf_init(&content, FILE_MAX);
-    enum err_code code = file_text_read(path, &content, e);
+    enum err_code code = file_read(path, &content, e);
     if (code == ERR_OK)
         code = keyring_decrypt_text(&keys, name_of(path), buf_str(&content), out, e);
     if (code == ERR_OK && !keyring_text_has_key(buf_str(&content), wanted_key(c, &keys)) &&

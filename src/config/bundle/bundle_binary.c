@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "config/bundle/project.h"
-#include "config/file/file_text.h"
+#include "core/base/file.h"
 #include "core/base/mem.h"
 #include "core/codec/base64.h"
 #include "core/codec/json/json_access.h"
@@ -80,7 +80,7 @@ static bool convert_file(const struct bundle_job *j, const char *path, json_t *d
     struct err e = {0};
     buf_init(&bytes, FILE_MAX);
     buf_init(&argument, (size_t)FILE_MAX * 2);
-    const bool ok = file_text_read(path, &bytes, &e) == ERR_OK && buf_add(&argument, STR("(\"")) &&
+    const bool ok = file_read(path, &bytes, &e) == ERR_OK && buf_add(&argument, STR("(\"")) &&
                     base64_encode(&argument, buf_str(&bytes)) && buf_add(&argument, STR("\")")) &&
                     wrap_call(&j->result->code, buf_str(&argument), declared);
     if (!ok) {

@@ -10,8 +10,8 @@
 #include "config/bundle/esbuild.h"
 #include "config/bundle/project.h"
 #include "config/bundle/source_map.h"
-#include "config/file/file_text.h"
 #include "config/model/modules/module_source.h"
+#include "core/base/file.h"
 #include "core/base/mem.h"
 #include "core/codec/base64.h"
 #include "core/codec/json/json_access.h"
@@ -25,7 +25,7 @@ bool bundle_output_read(const struct bundle_job *j, const char *name, struct buf
 {
     struct err e = {0};
     char *path = project_join(j->scratch, name);
-    const bool ok = file_text_read(path, b, &e) == ERR_OK;
+    const bool ok = file_read(path, b, &e) == ERR_OK;
     if (!ok)
         model_problems_add(j->problems, j->request->path, "cannot read esbuild's %s: %s", name,
                            e.msg);

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 
 #include "config/bundle/project.h"
-#include "config/file/file_text.h"
 #include "config/model/modules/module_source.h"
 #include "config/model/modules/module_wasm.h"
+#include "core/base/file.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
 
@@ -44,7 +44,7 @@ bool bundle_wasm_append(const struct bundle_job *j, struct buf *code)
         struct err e = {0};
         struct buf binary;
         buf_init(&binary, MODULE_SOURCE_WASM_MAX);
-        ok = file_text_read(path, &binary, &e) == ERR_OK &&
+        ok = file_read(path, &binary, &e) == ERR_OK &&
              module_wasm_write(code, str_of(name), buf_str(&binary), &e) == ERR_OK;
         if (!ok)
             model_problems_add(j->problems, j->request->path, "cannot bundle %s: %s", name, e.msg);

@@ -6,9 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "config/file/file_text.h"
 #include "core/base/buf.h"
 #include "core/base/container.h"
+#include "core/base/file.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
 
@@ -225,7 +225,7 @@ static bool tsconfig_resolves(const char *tsconfig, struct str specifier, json_t
     bool found = false;
     bool is_in_paths = false;
     buf_init(&file, TSCONFIG_BYTES_MAX);
-    const bool has_text = file_text_read(tsconfig, &file, &e) == ERR_OK;
+    const bool has_text = file_read(tsconfig, &file, &e) == ERR_OK;
     struct str text = buf_str(&file);
     while (has_text && !found && next_string(&text, &word)) {
         if (str_eq(word, STR("baseUrl")) && next_string(&text, &word)) {

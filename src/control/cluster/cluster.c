@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "config/file/file_text.h"
 #include "config/file/keys/etcd_login.h"
 #include "control/cluster/cluster_internal.h"
 #include "control/cluster/cluster_rejoin.h"
@@ -20,6 +19,7 @@
 #include "control/cluster/node_certs.h"
 #include "control/cluster/revocation.h"
 #include "core/base/container.h"
+#include "core/base/file.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/io/loop.h"
@@ -299,7 +299,7 @@ static enum err_code open_managed(struct cluster *c, struct err *e)
 static enum err_code read_file(const char *path, struct buf *text, struct err *e)
 {
     buf_init(text, CLUSTER_TEXT_MAX);
-    if (path[0] == '\0' || file_text_read(path, text, e) == ERR_OK)
+    if (path[0] == '\0' || file_read(path, text, e) == ERR_OK)
         return ERR_OK;
     err_context(e, "cannot read %s", path);
     return e->code;

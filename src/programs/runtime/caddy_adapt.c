@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "config/file/file_text.h"
+#include "core/base/file.h"
 #include "core/base/mem.h"
 #include "core/codec/text_encoding.h"
 
@@ -81,7 +81,7 @@ enum err_code caddy_adapt(const char *path, struct buf *text, struct err *e)
     const int error = spawn(&pid, path, ends[1], messages);
     (void)close(ends[1]);
     buf_clear(text);
-    const enum err_code rc = file_text_read_fd(ends[0], text, e);
+    const enum err_code rc = file_read_fd(ends[0], text, e);
     (void)close(ends[0]);
     while (error == 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR) {
     }

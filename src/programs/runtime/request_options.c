@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "config/file/file_text.h"
 #include "core/base/err.h"
+#include "core/base/file.h"
 #include "core/codec/base64.h"
 #include "core/codec/json/json_access.h"
 
@@ -78,7 +78,7 @@ static bool take_body(struct request_options *o, const struct arguments *a)
     struct err e = {0};
     buf_clear(&o->body);
     o->has_body = true;
-    const bool ok = a->value[0] == '@' ? file_text_read(a->value + 1, &o->body, &e) == ERR_OK
+    const bool ok = a->value[0] == '@' ? file_read(a->value + 1, &o->body, &e) == ERR_OK
                                        : buf_add(&o->body, str_of(a->value));
     if (!ok)
         (void)arguments_usage_error(a, "--body %.200s: %s", a->value,
@@ -119,7 +119,7 @@ static json_t *read_schema(const char *path, struct err *e)
     struct buf text;
     json_t *schema = NULL;
     buf_init(&text, BODY_MAX);
-    if (file_text_read(path, &text, e) == ERR_OK)
+    if (file_read(path, &text, e) == ERR_OK)
         schema = json_text_parse(buf_str(&text), e);
     buf_finish(&text);
     return schema;

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "config/file/file_text.h"
+#include "core/base/file.h"
 #include "core/base/log.h"
 #include "core/codec/x509/certificate.h"
 #include "http/tls/tls_system_ca.h"
@@ -15,7 +15,7 @@ static enum err_code check_file(const char *path, bool parse, struct err *e)
     struct x509_store_st *store = NULL;
     struct buf text;
     buf_init(&text, FILE_MAX);
-    enum err_code rc = file_text_read(path, &text, e);
+    enum err_code rc = file_read(path, &text, e);
     if (rc == ERR_OK && parse)
         rc = certificate_read_ca_bundle(buf_str(&text), &store, e);
     else if (rc == ERR_OK)

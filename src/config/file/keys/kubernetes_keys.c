@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/file/file_text.h"
 #include "config/file/keys/keys.h"
 #include "config/model/model_listener.h"
 #include "core/base/container.h"
+#include "core/base/file.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
 #include "core/codec/url.h"
@@ -184,7 +184,7 @@ static void resolve_namespace(struct config_kubernetes *k, struct report *r)
     buf_init(&path, PATH_BYTES);
     buf_init(&text, FILE_MAX);
     const bool exists = buf_addf(&path, "%.*snamespace", dir_len, k->token_file) &&
-                        file_text_read(buf_cstr(&path), &text, NULL) == ERR_OK;
+                        file_read(buf_cstr(&path), &text, NULL) == ERR_OK;
     const struct str name = str_slice(buf_str(&text), 0, str_index(buf_str(&text), '\n', 0));
     if (exists && is_label(name))
         replace(&k->namespace, name);
@@ -199,7 +199,7 @@ static void check_file(const char *key, const char *path, struct report *r)
     struct buf text;
     struct err e = {0};
     buf_init(&text, FILE_MAX);
-    if (file_text_read(path, &text, &e) != ERR_OK)
+    if (file_read(path, &text, &e) != ERR_OK)
         report_problem(r, key, "cannot read %s: %s", path, e.msg);
     else if (text.len == 0)
         report_problem(r, key, "%s is empty", path);

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "config/file/config.h"
-#include "config/file/file_text.h"
 #include "config/file/keys/etcd_login.h"
 #include "config/file/keys/key_names.h"
 #include "config/file/keys/kubernetes_keys.h"
@@ -25,6 +24,7 @@
 #include "config/file/report.h"
 #include "config/file/resources.h"
 #include "config/model/fields/fields.h"
+#include "core/base/file.h"
 #include "core/base/mem.h"
 #include "core/base/version.h"
 #include "core/codec/base64.h"
@@ -63,7 +63,7 @@ static void mark_top_level(struct config *c, const struct resources_input *in)
 
 static void load_resources(struct config *c, json_t *top_level, struct report *r)
 {
-    char *dir = file_text_directory(c->file == NULL ? "" : c->file);
+    char *dir = file_directory(c->file == NULL ? "" : c->file);
     const struct resources_input in = {
         .initial = c->init_resources,
         .top_level = top_level,
@@ -170,7 +170,7 @@ static enum err_code load(const char *path, struct report *r, struct config **re
     if (data) {
         rc = decode_data(&text, e);
     } else {
-        rc = file_text_read(path, &text, e);
+        rc = file_read(path, &text, e);
         if (rc != ERR_OK)
             err_context(e, "cannot read %s", path);
     }

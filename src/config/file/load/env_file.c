@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "config/file/file_text.h"
+#include "core/base/file.h"
 #include "core/codec/json/json_access.h"
 #include "core/codec/text/dotenv.h"
 
@@ -20,8 +22,8 @@ void env_file_enable(void)
 
 bool env_file_path(const char *config, char out[PATH_MAX])
 {
-    char *dir = file_text_directory(config);
-    const bool fits = file_text_join(out, dir, ".env");
+    char *dir = file_directory(config);
+    const bool fits = file_join(out, dir, ".env");
     free(dir);
     return fits;
 }

@@ -3,8 +3,8 @@
 #ifndef CONFIG_FILE_LOAD_ENV_FILE_H
 #define CONFIG_FILE_LOAD_ENV_FILE_H
 
-#include "config/file/file_text.h"
 #include "config/file/report.h"
+#include "core/base/file.h"
 
 /* Lets this process and its children read such files. */
 void env_file_enable(void);

@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "config/file/file_text.h"
+#include "core/base/file.h"
 #include "core/base/mem.h"
 #include "core/base/private_file.h"
 #include "core/codec/json/json_access.h"
@@ -80,7 +80,7 @@ static json_t *read_saved(const struct location *at, struct err *e)
     struct buf text;
     buf_init(&text, TEXT_MAX);
     json_t *saved =
-        file_text_read(at->file, &text, e) == ERR_OK ? json_text_parse(buf_str(&text), e) : NULL;
+        file_read(at->file, &text, e) == ERR_OK ? json_text_parse(buf_str(&text), e) : NULL;
     buf_finish(&text);
     return saved;
 }

@@ -4,7 +4,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "config/file/file_text.h"
 #include "config/file/keys/key_names.h"
 #include "config/file/load/file_tree.h"
 #include "config/file/load/sites_file.h"
@@ -15,6 +14,7 @@
 #include "config/model/fields/fields.h"
 #include "config/model/fields/scalar.h"
 #include "config/model/suggestion.h"
+#include "core/base/file.h"
 #include "core/codec/json/json_access.h"
 
 #define ROOT "proxy.init_resources"
@@ -210,8 +210,8 @@ static enum err_code load(const char *path, struct report *r, struct resource_fi
     struct value_lines *lines = NULL;
     json_t *tree = NULL;
     buf_init(&text, RESOURCE_FILE_MAX);
-    enum err_code rc = strcmp(path, "-") == 0 ? file_text_read_fd(STDIN_FILENO, &text, e)
-                                              : file_text_read(path, &text, e);
+    enum err_code rc =
+        strcmp(path, "-") == 0 ? file_read_fd(STDIN_FILENO, &text, e) : file_read(path, &text, e);
     if (rc != ERR_OK)
         err_context(e, "cannot read %s", path);
     if (rc == ERR_OK)
@@ -219,7 +219,7 @@ static enum err_code load(const char *path, struct report *r, struct resource_fi
     buf_finish(&text);
     if (rc != ERR_OK)
         return rc;
-    char *dir = file_text_directory(path);
+    char *dir = file_directory(path);
     r->lines = lines;
     key_names_normalize_one(tree, "proxy", r);
     key_names_normalize_one(json_object_get(tree, "proxy"), ROOT, r);

@@ -3,13 +3,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "config/file/file_text.h"
 #include "config/file/load/file_canaries.h"
 #include "config/file/load/file_tree.h"
 #include "config/file/load/wrangler_projects.h"
 #include "config/file/origins.h"
 #include "config/file/sites/site_hints.h"
 #include "config/model/fields/fields.h"
+#include "core/base/file.h"
 #include "core/codec/json/json_access.h"
 
 /* Every process has the origins in its memory. */
@@ -34,7 +34,7 @@ static json_t *locate_routes(const json_t *routes, const struct report *r)
 
 struct sites sites_file_expand(json_t *tree, const char *path, struct report *r)
 {
-    char *dir = file_text_directory(path != NULL ? path : "");
+    char *dir = file_directory(path != NULL ? path : "");
     char *real = realpath(*dir != '\0' ? dir : ".", NULL);
     struct sites s = sites_expand(tree, real != NULL ? real : dir, file_tree_substitute, r);
     if (real == NULL && s.document != NULL)

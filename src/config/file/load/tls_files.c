@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "config/file/file_text.h"
+#include "core/base/file.h"
 #include "core/codec/x509/certificate.h"
 
 enum { PEM_MAX = 1024 * 1024, PATH_BYTES = 64 };
@@ -13,7 +13,7 @@ static bool read_file(const char *map, const char *key, const char *path, struct
 {
     struct err e = {0};
     char where[PATH_BYTES];
-    if (file_text_read(path, text, &e) == ERR_OK)
+    if (file_read(path, text, &e) == ERR_OK)
         return true;
     (void)snprintf(where, sizeof(where), "%s.%s", map, key);
     report_problem(r, where, "cannot read %s: %s", path, e.msg);

@@ -8,12 +8,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "config/file/file_text.h"
 #include "config/file/keys/key_names.h"
 #include "config/file/resources.h"
 #include "config/model/fields/checks.h"
 #include "config/model/fields/scalar.h"
 #include "config/model/suggestion.h"
+#include "core/base/file.h"
 #include "core/base/log.h"
 #include "core/base/private_file.h"
 #include "core/codec/json/json_access.h"
@@ -124,8 +124,7 @@ static bool file_has(const char *path, const char *marker)
     struct buf text;
     struct err e = {0};
     buf_init(&text, MARKER_SIZE);
-    const bool has =
-        file_text_read(path, &text, &e) == ERR_OK && str_eq(buf_str(&text), str_of(marker));
+    const bool has = file_read(path, &text, &e) == ERR_OK && str_eq(buf_str(&text), str_of(marker));
     buf_finish(&text);
     return has;
 }
@@ -135,9 +134,8 @@ static bool is_unchanged_since_upgrade(const struct config *c, const char *marke
 {
     char path[PATH_MAX];
     struct stat st;
-    if (c->storage != CONFIG_STORAGE_FILE || !file_text_join(path, c->storage_dir, "data.mdb") ||
-        stat(path, &st) != 0 || st.st_size == 0 ||
-        !file_text_join(path, c->storage_dir, MARKER_NAME))
+    if (c->storage != CONFIG_STORAGE_FILE || !file_join(path, c->storage_dir, "data.mdb") ||
+        stat(path, &st) != 0 || st.st_size == 0 || !file_join(path, c->storage_dir, MARKER_NAME))
         return false;
     return access(path, F_OK) != 0 ? errno == ENOENT : file_has(path, marker);
 }
@@ -173,7 +171,7 @@ void top_level_write_marker(const struct config *c, const char *dir)
     const char *ignored = json_get_string(c->top_level, "ignored");
     const char *marker = ignored != NULL ? ignored : "applied\n";
     if (c->storage != CONFIG_STORAGE_FILE || c->top_level == NULL ||
-        !file_text_join(path, dir, MARKER_NAME) || file_has(path, marker))
+        !file_join(path, dir, MARKER_NAME) || file_has(path, marker))
         return;
     if (!private_file_write(path, str_of(marker)))
         log_warn("state", "cannot write %s: %s", path, strerror_r(errno, why, sizeof(why)));

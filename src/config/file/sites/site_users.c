@@ -7,6 +7,7 @@
 #include "config/file/sites/site_address.h"
 #include "config/model/site_credentials.h"
 #include "core/base/container.h"
+#include "core/base/file.h"
 #include "core/codec/json/json_access.h"
 #include "core/credentials/credential.h"
 #include "core/credentials/htpasswd.h"
@@ -136,8 +137,8 @@ static void read_file(struct users *u, json_t *value)
     struct err e = {0};
     if (name.len == 0 || str_has_control(name) || str_contains(name, STR(":$")) ||
         str_contains(name, STR(":{")) ||
-        !file_text_join(path, name.p[0] == '/' ? "" : u->out->dir,
-                        name.p + (str_starts(name, STR("./")) ? 2 : 0))) {
+        !file_join(path, name.p[0] == '/' ? "" : u->out->dir,
+                   name.p + (str_starts(name, STR("./")) ? 2 : 0))) {
         report_value(r, u->place, "expected the path of an htpasswd file, such as ./htpasswd");
         return;
     }

@@ -5,11 +5,11 @@
 #include <unistd.h>
 
 #include "config/file/config.h"
-#include "config/file/file_text.h"
 #include "control/cluster/join/node_identity.h"
 #include "control/cluster/join/own_address.h"
 #include "core/base/buf.h"
 #include "core/base/container.h"
+#include "core/base/file.h"
 #include "core/base/file_access.h"
 #include "core/codec/x509/issued_names.h"
 #include "core/io/loop.h"
@@ -46,7 +46,7 @@ static bool needs_certificate(const struct config *config)
     struct err e = {0};
     struct buf text;
     buf_init(&text, TEXT_MAX);
-    const bool differs = file_text_read(path_of(config, "/node.pem", path), &text, &e) == ERR_OK &&
+    const bool differs = file_read(path_of(config, "/node.pem", path), &text, &e) == ERR_OK &&
                          issued_names_read(buf_str(&text), &names) &&
                          !issued_names_has_host(&names, config->cluster.host);
     buf_finish(&text);
@@ -114,7 +114,7 @@ static enum err_code check_external(const struct config *config, struct err *e)
     for (size_t i = 0; i < ARRAY_LEN(paths) && code == ERR_OK; i++) {
         struct buf text;
         buf_init(&text, TEXT_MAX);
-        code = paths[i][0] != '\0' ? file_text_read(paths[i], &text, e) : ERR_OK;
+        code = paths[i][0] != '\0' ? file_read(paths[i], &text, e) : ERR_OK;
         if (code != ERR_OK)
             err_context(e, "cannot read %s", paths[i]);
         buf_finish(&text);

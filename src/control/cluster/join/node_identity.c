@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "config/file/config.h"
-#include "config/file/file_text.h"
 #include "core/base/buf.h"
+#include "core/base/file.h"
 #include "core/base/mem.h"
 #include "core/base/private_file.h"
 #include "core/codec/json/json.h"
@@ -52,7 +52,7 @@ static bool read_file(const struct config *config, const char *name, struct buf 
     char path[PATH_MAX];
     struct err e = {0};
     buf_clear(text);
-    return format_path(config, name, path) && file_text_read(path, text, &e) == ERR_OK;
+    return format_path(config, name, path) && file_read(path, text, &e) == ERR_OK;
 }
 
 static bool parse(struct str text, struct node_identity *n)

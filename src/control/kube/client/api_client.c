@@ -1,8 +1,8 @@
 #include "control/kube/client/api_client.h"
 
 #include "config/file/config.h"
-#include "config/file/file_text.h"
 #include "core/base/container.h"
+#include "core/base/file.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/codec/url.h"
@@ -43,7 +43,7 @@ static struct str read_file(const char *path, struct buf *file)
 {
     struct err e = {0};
     buf_clear(file);
-    if (file_text_read(path, file, &e) != ERR_OK) {
+    if (file_read(path, file, &e) != ERR_OK) {
         log_warn("kubernetes", "cannot read %s, so its last content stays in use: %s", path, e.msg);
         return STR("");
     }

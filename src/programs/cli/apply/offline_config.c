@@ -8,7 +8,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "config/file/file_text.h"
 #include "config/file/json_file.h"
 #include "config/file/load/entry_lines.h"
 #include "config/file/load/env_file.h"
@@ -17,6 +16,7 @@
 #include "config/file/load/used_variables.h"
 #include "config/file/reload/reload_socket.h"
 #include "config/model/fields/fields.h"
+#include "core/base/file.h"
 #include "core/codec/json/json_access.h"
 #include "programs/cli/apply/plan_credentials.h"
 #include "programs/cli/resource/module_bundle.h"
@@ -65,7 +65,7 @@ bool offline_config_bundle(const char *path, json_t *config)
 static void add_folder(json_t *config, const char *path)
 {
     char real[PATH_MAX];
-    char *dir = file_text_directory(path);
+    char *dir = file_directory(path);
     if (realpath(dir[0] != '\0' ? dir : ".", real) != NULL)
         json_put_str(config, "folder", str_of(real));
     free(dir);

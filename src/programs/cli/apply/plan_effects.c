@@ -3,8 +3,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "config/file/file_text.h"
 #include "config/file/json_file.h"
+#include "core/base/file.h"
 #include "core/codec/json/json_access.h"
 #include "core/codec/url.h"
 #include "programs/cli/apply/plan_credentials.h"
@@ -32,7 +32,7 @@ static enum exit_status read_requests(json_t *input, const char *path)
     struct buf text;
     struct err e = {0};
     buf_init(&text, REQUESTS_MAX);
-    if (file_text_read(path, &text, &e) == ERR_OK && str_contains(buf_str(&text), STR("\0")))
+    if (file_read(path, &text, &e) == ERR_OK && str_contains(buf_str(&text), STR("\0")))
         (void)err_set(&e, ERR_INVALID, "is not UTF-8 text; if it is compressed, unpack it");
     const bool ok = e.code == ERR_OK;
     json_t *file = json_pack("{s:o, s:o}", "name", json_text_string(str_of(path)), "text",

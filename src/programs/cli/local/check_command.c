@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "config/file/file_text.h"
 #include "config/file/load/env_file.h"
 #include "config/file/wrangler_file.h"
+#include "core/base/file.h"
 #include "programs/cli/client/command.h"
 #include "programs/cli/local/server_file.h"
 #include "programs/cli/term/diag.h"
@@ -48,7 +48,7 @@ static enum exit_status check_types(const struct server_file *f, const char *con
 static enum exit_status check_project(const struct server_file *f)
 {
     char marker[PATH_MAX];
-    char *dir = file_text_directory(f->path != NULL ? f->path : "");
+    char *dir = file_directory(f->path != NULL ? f->path : "");
     const char *folder = *dir != '\0' ? dir : ".";
     (void)snprintf(marker, sizeof(marker), "%s/tsconfig.json", folder);
     const enum exit_status status =

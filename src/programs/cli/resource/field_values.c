@@ -4,10 +4,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "config/file/file_text.h"
 #include "config/model/fields/fields.h"
 #include "config/model/fields/scalar.h"
 #include "config/model/suggestion.h"
+#include "core/base/file.h"
 #include "core/base/mem.h"
 #include "core/base/time_units.h"
 #include "core/codec/base64.h"
@@ -203,8 +203,7 @@ static enum exit_status set_json(json_t *object, enum model_kind kind, struct st
 
 static enum err_code read_file(const char *path, struct buf *b, struct err *e)
 {
-    return strcmp(path, "-") == 0 ? file_text_read_fd(STDIN_FILENO, b, e)
-                                  : file_text_read(path, b, e);
+    return strcmp(path, "-") == 0 ? file_read_fd(STDIN_FILENO, b, e) : file_read(path, b, e);
 }
 
 /* Drops a trailing newline, except for fields that take the content verbatim. */

@@ -5,9 +5,9 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "config/file/file_text.h"
 #include "config/file/load/module_bundles.h"
 #include "core/base/container.h"
+#include "core/base/file.h"
 #include "core/codec/json/json_access.h"
 #include "programs/cli/term/diag.h"
 #include "programs/cli/term/sibling.h"
@@ -88,7 +88,7 @@ static json_t *call_runtime(const json_t *input)
     const bool ok = in >= 0 && out >= 0 && json_dumpfd(input, in, JSON_COMPACT) == 0 &&
                     lseek(in, 0, SEEK_SET) == 0 &&
                     sibling_run_with(SIBLING_RUNTIME, args, in, out) == EXIT_STATUS_OK &&
-                    lseek(out, 0, SEEK_SET) == 0 && file_text_read_fd(out, &text, &e) == ERR_OK;
+                    lseek(out, 0, SEEK_SET) == 0 && file_read_fd(out, &text, &e) == ERR_OK;
     json_t *result = ok ? json_text_parse(buf_str(&text), &e) : NULL;
     buf_finish(&text);
     if (in >= 0)
@@ -112,7 +112,7 @@ static void print_new_notes(json_t *notes)
 
 json_t *wrangler_tool_translate(const char *path, json_t *subject)
 {
-    char *dir = file_text_directory(path);
+    char *dir = file_directory(path);
     char *folder = realpath(dir[0] != '\0' ? dir : ".", NULL);
     json_t *input = json_pack("{s:s?, s:O, s:O, s:o}", "folder", folder, "subject", subject,
                               "options", options(), "variables", hyperdrive_variables());

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "config/file/file_text.h"
+#include "core/base/file.h"
 #include "core/codec/json/json.h"
 #include "core/codec/text_encoding.h"
 #include "core/codec/yaml/yaml.h"
@@ -32,7 +33,7 @@ json_t *value_file_read_with(const char *path, json_t *(*parse)(struct str text,
     struct buf text;
     json_t *value = NULL;
     buf_init(&text, FILE_MAX);
-    const enum err_code rc = strcmp(path, "-") == 0 ? file_text_read_fd(STDIN_FILENO, &text, e)
+    const enum err_code rc = strcmp(path, "-") == 0 ? file_read_fd(STDIN_FILENO, &text, e)
                                                     : file_text_read_utf8(path, &text, e);
     if (rc == ERR_OK && text_encoding_check(buf_str(&text), e) == ERR_OK)
         value = parse(buf_str(&text), e);

@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "config/file/file_text.h"
 #include "core/base/arguments.h"
+#include "core/base/file.h"
 #include "core/base/program_name.h"
 #include "core/codec/json/json_access.h"
 #include "core/codec/yaml/yaml.h"
@@ -29,8 +29,8 @@ struct import {
 static bool read_file(struct import *im, const char *path, struct buf *text)
 {
     struct err e = {0};
-    const enum err_code rc = strcmp(path, "-") == 0 ? file_text_read_fd(STDIN_FILENO, text, &e)
-                                                    : file_text_read(path, text, &e);
+    const enum err_code rc =
+        strcmp(path, "-") == 0 ? file_read_fd(STDIN_FILENO, text, &e) : file_read(path, text, &e);
     im->bytes += text->len;
     if (rc == ERR_TOO_LARGE || im->bytes > INPUT_MAX)
         (void)err_set(&im->error, ERR_TOO_LARGE, "%s: the input has over %d MiB", path, INPUT_MIB);
@@ -135,7 +135,7 @@ static json_t *input_request(struct import *im, const char *format, const char *
     if (read_file(im, path, &text) &&
         (strcmp(format, "traefik") != 0 || yaml_to_json(im, path, &text)) &&
         (strcmp(format, "caddy") != 0 || caddy_to_json(im, path, &text, &caddyfile))) {
-        char *given = file_text_directory(path);
+        char *given = file_directory(path);
         char *folder = realpath(given[0] != '\0' ? given : ".", NULL);
         request = json_pack("{s:{s:s, s:o, s:o, s:o, s:o*}}", "input", "format", format, "path",
                             json_text_string(str_of(strcmp(path, "-") == 0 ? "stdin" : path)),

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "config/file/file_text.h"
 #include "core/base/container.h"
+#include "core/base/file.h"
 #include "core/base/job_failures.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
@@ -58,7 +58,7 @@ static enum err_code read_texts(json_t *paths, json_t *texts, struct err *e)
         const char *path = json_string_value(json_object_iter_value(it));
         struct buf text;
         buf_init(&text, TEXT_MAX);
-        rc = file_text_read(path, &text, e);
+        rc = file_read(path, &text, e);
         if (rc != ERR_OK)
             err_context(e, "cannot read %s", path);
         else if (text.len == 0) /* an empty CA file must not turn verification off */

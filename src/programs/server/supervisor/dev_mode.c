@@ -8,11 +8,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "config/file/file_text.h"
 #include "config/file/keys/address.h"
 #include "config/file/reload/server_socket.h"
 #include "config/model/model_listener.h"
 #include "control/acme/acme.h"
+#include "core/base/file.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/base/private_file.h"
@@ -165,8 +165,8 @@ int dev_mode_lock_state(char dir[PATH_MAX])
     if (dev_mode_owner() == 0)
         return -1;
     const bool has_path = state != NULL && state[0] == '/'
-                              ? file_text_join(dir, state, "dgate")
-                              : is_own(home) && file_text_join(dir, home, ".local/state/dgate");
+                              ? file_join(dir, state, "dgate")
+                              : is_own(home) && file_join(dir, home, ".local/state/dgate");
     return has_path ? lock_directory(dir, LOCK_EX) : -1;
 }
 
@@ -177,8 +177,8 @@ static void choose_storage(struct config *c)
     c->storage = CONFIG_STORAGE_MEMORY;
     if (!c->keep_dev_data || is_fresh || c->file == NULL)
         return;
-    char *project = file_text_directory(c->file);
-    const bool has_path = file_text_join(dir, project[0] != '\0' ? project : ".", DATA_DIR);
+    char *project = file_directory(c->file);
+    const bool has_path = file_join(dir, project[0] != '\0' ? project : ".", DATA_DIR);
     free(project);
     if (has_path && data_lock < 0)
         data_lock = lock_directory(dir, LOCK_EX | LOCK_NB);
@@ -189,7 +189,7 @@ static void choose_storage(struct config *c)
     }
     c->storage = CONFIG_STORAGE_FILE;
     set_text(&c->storage_dir, dir);
-    if (file_text_join(dir, c->storage_dir, ".gitignore")) /* the data includes secrets */
+    if (file_join(dir, c->storage_dir, ".gitignore")) /* the data includes secrets */
         (void)!private_file_write(dir, STR("*\n"));
 }
 

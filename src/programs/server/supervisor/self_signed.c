@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "config/file/file_text.h"
+#include "core/base/file.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/base/now.h"
@@ -52,7 +52,7 @@ static bool read_file(const char *dir, const char *name, struct buf *text)
 {
     char path[PATH_MAX];
     struct err e = {0};
-    return file_text_join(path, dir, name) && file_text_read(path, text, &e) == ERR_OK;
+    return file_join(path, dir, name) && file_read(path, text, &e) == ERR_OK;
 }
 
 /* Adds the hosts, except wildcard addresses. */
@@ -94,7 +94,7 @@ static bool load_saved(const struct config *c, struct config_tls *t, const char 
     buf_init(&cert, PEM_MAX);
     buf_init(&key, PEM_MAX);
     const bool usable =
-        read_file(dir, CERTIFICATE, &cert) && file_text_join(path, dir, KEY) &&
+        read_file(dir, CERTIFICATE, &cert) && file_join(path, dir, KEY) &&
         server_keys_read_file(c, path, &key, &e) == ERR_OK &&
         certificate_read(buf_str(&cert), buf_str(&key), &saved, NULL) == ERR_OK &&
         certificate_expires_ms(saved) > now_wall_ms() + (int64_t)DAYS_LEFT * MS_PER_DAY &&
@@ -110,7 +110,7 @@ static bool load_saved(const struct config *c, struct config_tls *t, const char 
 static enum err_code write_file(const char *dir, const char *name, const char *text, struct err *e)
 {
     char path[PATH_MAX];
-    if (!file_text_join(path, dir, name))
+    if (!file_join(path, dir, name))
         return err_set(e, ERR_IO, "%s: the path is too long", dir);
     if (private_file_write(path, str_of(text)))
         return ERR_OK;
@@ -128,7 +128,7 @@ static enum err_code generate(const struct config *c, struct config_tls *t, cons
     config_set_certificate(t, cert, key);
     struct err saved = {0};
     char path[PATH_MAX];
-    if (dir != NULL && ((file_text_join(path, dir, KEY) &&
+    if (dir != NULL && ((file_join(path, dir, KEY) &&
                          server_keys_write_file(c, path, str_of(key), &saved) != ERR_OK) ||
                         write_file(dir, CERTIFICATE, cert, &saved) != ERR_OK))
         log_warn("server", "cannot save the generated certificate: %s", saved.msg);
@@ -176,7 +176,7 @@ static json_t *load_ca(const struct config *c, const char *dir, const struct ca_
     buf_init(&cert, PEM_MAX);
     buf_init(&key, PEM_MAX);
     const bool usable =
-        read_file(dir, f->cert, &cert) && file_text_join(path, dir, f->key) &&
+        read_file(dir, f->cert, &cert) && file_join(path, dir, f->key) &&
         server_keys_read_file(c, path, &key, &e) == ERR_OK &&
         certificate_read(buf_str(&cert), buf_str(&key), &saved, NULL) == ERR_OK &&
         certificate_expires_ms(saved) > now_wall_ms() + (int64_t)DAYS_LEFT * MS_PER_DAY;
@@ -196,7 +196,7 @@ static json_t *create_ca(const struct config *c, const char *dir, const struct c
     char *key = NULL;
     char path[PATH_MAX];
     struct err e = {0};
-    const bool ok = file_text_join(path, dir, f->key) &&
+    const bool ok = file_join(path, dir, f->key) &&
                     local_ca_generate(f->kind, &cert, &key, &e) == ERR_OK &&
                     server_keys_write_file(c, path, str_of(key), &e) == ERR_OK &&
                     write_file(dir, f->cert, cert, &e) == ERR_OK;
@@ -211,7 +211,7 @@ static json_t *create_ca(const struct config *c, const char *dir, const struct c
 static json_t *open_ca(const struct config *c, const char *dir, const struct ca_files *f)
 {
     char path[PATH_MAX];
-    if (!file_text_join(path, dir, f->cert))
+    if (!file_join(path, dir, f->cert))
         return NULL;
     json_t *ca = load_ca(c, dir, f);
     if (ca == NULL)

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "config/file/file_text.h"
 #include "core/base/buf.h"
+#include "core/base/file.h"
 #include "core/base/mem.h"
 #include "core/base/utf8.h"
 #include "core/codec/json/json.h"
@@ -39,7 +39,7 @@ struct openapi_file *openapi_file_create(json_t *root, const char *path)
     struct openapi_file *f = mem_alloc(sizeof(*f));
     char real[PATH_MAX];
     struct buf text;
-    char *given = path != NULL && is_regular(path) ? file_text_directory(path) : NULL;
+    char *given = path != NULL && is_regular(path) ? file_directory(path) : NULL;
     buf_init(&text, (size_t)2 * PATH_MAX);
     if (given != NULL && realpath(*given != '\0' ? given : ".", real) != NULL &&
         buf_addf(&text, "%s%s", real, real[1] != '\0' ? "/" : "")) {
