@@ -90,7 +90,7 @@ function serverPage(server) {
 function runtimePage([runtime, ...commands]) {
     page('dgate-runtime', 1, runtime.summary, [...synopsis(runtime), '.SH DESCRIPTION', roff(runtime.text),
         '.SH OPTIONS', ...optionList(runtime.options), '.SH COMMANDS',
-        ...commands.flatMap(c => [`.SS "${roff(`${c.name} ${c.synopsis}`)}"`, roff(c.text), ...optionList(c.options),
+        ...commands.flatMap(c => [`.SS "${roff(`${lastWord(c.name)} ${c.synopsis}`)}"`, roff(c.text), ...optionList(c.options),
             '.PP', `Exit status: ${roff(sentence(c.status))}`]),
         '.SH SEE ALSO', '\\fBdgate\\-server\\fR(8)']);
 }

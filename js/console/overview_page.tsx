@@ -37,7 +37,7 @@ const FIRST_FINDINGS = 20;
 const FIRST_RELATED = 6;
 const ROUTE_HEALTH = ['route_failing', 'route_rejecting', 'route_degraded'];
 const COUNTED_KINDS = ['route', 'service', 'module', 'domain'];
-const CLI_HINT = 'see dgate-cli'; // the finding's link replaces such a hint
+const CLI_HINT = 'see dgate'; // the finding's link replaces such a hint
 const LEVELS = { error: 'bad', warning: 'poor', info: 'unknown' };
 
 /** Returns the text and the address of the page that explains a finding. */
@@ -100,7 +100,7 @@ function Findings({ label, data, count = 0, none }: { label: string; data: Findi
     );
 }
 
-/** The checks of `dgate-cli doctor` that "Needs attention" lacks. */
+/** The checks of `dgate doctor` that "Needs attention" lacks. */
 function ConfigurationCheck({ query, known }: { query: string; known: Finding[] }): JSX.Element {
     const [result, setResult] = useState<ApiResponse<Finding[]>>();
     const [error, setError] = useState<unknown>();

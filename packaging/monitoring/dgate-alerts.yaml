@@ -35,7 +35,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Service {{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_service $labels.service }} has failing endpoints on {{ $labels.instance }}: see dgate-cli service health"
+          summary: "Service {{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_service $labels.service }} has failing endpoints on {{ $labels.instance }}: see dgate service health"
       - alert: DGateServiceSlow
         expr: |
           histogram_quantile(0.99, rate(dgate_service_duration_seconds_bucket[5m])) > 2
@@ -65,7 +65,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "The background job {{ $labels.name }} fails on {{ $labels.instance }}: see dgate-cli doctor"
+          summary: "The background job {{ $labels.name }} fails on {{ $labels.instance }}: see dgate doctor"
       - alert: DGateDiskFull
         expr: dgate_storage_full == 1
         labels: {severity: critical}
@@ -76,12 +76,12 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} rejects changes, as without a quorum or with a full etcd: see dgate-cli cluster"
+          summary: "{{ $labels.instance }} rejects changes, as without a quorum or with a full etcd: see dgate cluster"
       - alert: DGateClusterNodeStalled
         expr: dgate_cluster_stalled == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} cannot apply its cluster's changes, and rejects all requests: see dgate-cli cluster"
+          summary: "{{ $labels.instance }} cannot apply its cluster's changes, and rejects all requests: see dgate cluster"
       - alert: DGateClusterCertificateExpires
         expr: dgate_cluster_certificate_expiry_seconds - time() < 30 * 86400
         labels: {severity: warning}
@@ -92,7 +92,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The rotation of the cluster CA waits for a node, and removed nodes keep their access: see dgate-cli cluster"
+          summary: "The rotation of the cluster CA waits for a node, and removed nodes keep their access: see dgate cluster"
       - alert: DGateCertificateExpires
         expr: dgate_certificate_expiry_seconds - time() < 14 * 86400
         labels: {severity: warning}

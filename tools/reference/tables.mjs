@@ -89,8 +89,9 @@ export function commandLine(program, part) {
     const actions = all.filter((p) => p.name.split(' ').length === 3);
     const kinds = all.filter((p) => actions.some((a) => a.name.startsWith(`${p.name} `)));
     if (part === 'options') return optionTable(top.options);
-    // Of dgate, only the commands that dgate-cli does not have in that form.
-    const shared = program === 'dgate' ? describe('dgate-cli').programs.map((p) => p.summary) : [];
+    // A command that two programs have in the same form is listed once.
+    const other = { dgate: 'dgate-cli', 'dgate-runtime': 'dgate' }[program];
+    const shared = other === undefined ? [] : describe(other).programs.map((p) => p.summary);
     if (part === 'commands') return all.filter((p) => !actions.includes(p) && !kinds.includes(p) && !shared.includes(p.summary)).map(commandSection).join('\n\n');
     if (part === 'kinds') return table(['Kind', 'Description'], kinds.map((k) => [code(k.name.split(' ')[1]), prose(k.summary)]));
     if (part !== 'actions') throw new Error('must end in options, commands, kinds or actions');

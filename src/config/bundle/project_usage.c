@@ -12,7 +12,7 @@ static const struct usage_option INIT_OPTIONS[] = {
 };
 
 const struct usage project_usage_init = {
-    .program = "dgate-runtime init",
+    .program = "dgate init",
     .synopsis = "[OPTION]... [DIR]",
     .summary = "create an npm project with a starter module and its test",
     .text = "Writes a starter module, its test, tsconfig.json and the DGate type declarations to "
@@ -35,7 +35,7 @@ static const struct usage_option TEST_OPTIONS[] = {
 };
 
 const struct usage project_usage_test = {
-    .program = "dgate-runtime test",
+    .program = "dgate test",
     .synopsis = "[OPTION]... [FILE|FOLDER]...",
     .summary = "run test files, print TAP",
     .text = "Runs test files (by default all *.test.ts and *.test.js below the current folder) as "

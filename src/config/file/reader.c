@@ -294,7 +294,7 @@ static void warn_if_plain_password(struct reader *d, const char *user, struct st
     if (password_hash_is_valid(password))
         return;
     report_warning(
-        d->r, path, "%s: replace it with the output of dgate-cli hash-password",
+        d->r, path, "%s: replace it with the output of dgate hash-password",
         password_hash_has_prefix(password)
             ? "looks like a hash but is malformed, so it is used as a plain-text password"
             : "is in plain text");

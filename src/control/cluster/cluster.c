@@ -521,12 +521,12 @@ const char *cluster_quorum_advice(const struct cluster *c)
 {
     if (cluster_has_moved(c)) {
         return "no quorum since cluster.host or cluster.peer_port changed: start all voting nodes "
-               "with all new addresses in cluster.join; if some are lost, run dgate-cli cluster "
+               "with all new addresses in cluster.join; if some are lost, run dgate cluster "
                "recover NODE";
     }
     return c->is_rejoining
                ? "this node has lost its etcd data, and the others have no quorum to admit it: "
-                 "start them, or run dgate-cli cluster recover NODE against one of them"
+                 "start them, or run dgate cluster recover NODE against one of them"
                : NULL;
 }
 

@@ -24,8 +24,7 @@ static void on_rotation_requested(void *user, const struct err *e)
         log_warn("cluster", "the lost nodes lose access when the CA rotation is complete; they "
                             "still know cluster.token and all secrets: change them then");
     } else {
-        log_error("cluster", "the lost nodes keep access (%s): run dgate-cli cluster rotate",
-                  e->msg);
+        log_error("cluster", "the lost nodes keep access (%s): run dgate cluster rotate", e->msg);
     }
     if (r->done != NULL)
         complete(r, &(struct err){0});

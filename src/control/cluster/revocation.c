@@ -81,7 +81,7 @@ static void on_member_removed(void *user, const struct err *e)
     if (e->code == ERR_OK) {
         (void)err_set(&r->error, ERR_CONFLICT,
                       "%s was removed, but keeps its access (%s): repair etcd, then run "
-                      "\"dgate-cli cluster rotate\"",
+                      "\"dgate cluster rotate\"",
                       r->node, r->unrecorded.msg);
     }
     finish(r, &r->error);

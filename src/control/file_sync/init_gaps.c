@@ -40,7 +40,7 @@ static bool warn(void *user, const struct guard_gaps_finding *f)
     if (j->warnings < WARNINGS_MAX)
         log_warn("change", "%s%s", origins_lines(j->config->origins, text, lines), text);
     else if (j->warnings == WARNINGS_MAX)
-        log_warn("change", "there are more guard gaps; see dgate-cli doctor");
+        log_warn("change", "there are more guard gaps; see dgate doctor");
     return ++j->warnings <= WARNINGS_MAX;
 }
 

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "core/base/buf.h"
-#include "core/base/program_name.h"
 
 enum { ALLOWED_MAX = 1024 };
 
@@ -22,13 +21,12 @@ void arguments_finish(struct arguments *a)
 int arguments_usage_error(const struct arguments *a, const char *fmt, ...)
 {
     va_list args;
-    char *program = program_name_replace(a->usage->program);
+    const char *program = a->usage->program;
     (void)fprintf(stderr, "%s: ", program);
     va_start(args, fmt);
     (void)vfprintf(stderr, fmt, args);
     va_end(args);
     (void)fprintf(stderr, "\nTry: %s --help\n", program);
-    free(program);
     return ARGUMENTS_USAGE;
 }
 

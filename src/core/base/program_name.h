@@ -1,5 +1,5 @@
 /* Program name: "dgate" is dgate-cli under another name, and also starts dgate-runtime under that
- * name. Help texts and hints then use the name that the user typed. */
+ * name. Help texts and hints always say "dgate", which every package has. */
 #ifndef CORE_BASE_PROGRAM_NAME_H
 #define CORE_BASE_PROGRAM_NAME_H
 
@@ -13,8 +13,7 @@ void program_name_init(const char *argv0);
 /* Returns true if the program runs as "dgate". */
 bool program_name_is_front(void);
 
-/* Returns a copy of text, which the caller frees. In "dgate", the copy has that name for dgate-cli
- * and for the commands of dgate-runtime that "dgate" offers. */
-char *program_name_replace(const char *text);
+/* Returns "dgate" or "dgate-cli": the name under which the user started the CLI. */
+const char *program_name_get(void);
 
 #endif

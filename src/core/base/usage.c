@@ -1,17 +1,12 @@
 #include "core/base/usage.h"
 
-#include <stdlib.h>
 #include <string.h>
-
-#include "core/base/program_name.h"
 
 enum { WIDTH = 100, NAMES_WIDTH_MAX = 34 };
 
 /* Prints word-wrapped text. The cursor must be at column indent. */
-static void print_text(FILE *to, const char *given, int indent)
+static void print_text(FILE *to, const char *text, int indent)
 {
-    char *copy = program_name_replace(given);
-    const char *text = copy;
     int column = indent;
     while (*text != '\0') {
         const int len = (int)strcspn(text, " ");
@@ -28,7 +23,6 @@ static void print_text(FILE *to, const char *given, int indent)
         text += strspn(text, " ");
     }
     (void)fputc('\n', to);
-    free(copy);
 }
 
 static int names_width(const struct usage_option *o)
@@ -88,9 +82,7 @@ static void print_commands(const struct usage *u, FILE *to)
 
 void usage_print(const struct usage *u, FILE *to)
 {
-    char *program = program_name_replace(u->program);
-    (void)fprintf(to, "usage: %s %s\n", program, u->synopsis);
-    free(program);
+    (void)fprintf(to, "usage: %s %s\n", u->program, u->synopsis);
     if (u->text != NULL) {
         (void)fputc('\n', to);
         print_text(to, u->text, 0);
@@ -110,10 +102,8 @@ static const char *or_empty(const char *text)
 /* NOLINTNEXTLINE(misc-no-recursion): commands do not nest */
 void usage_describe(const struct usage *u, FILE *to)
 {
-    char *program = program_name_replace(u->program);
-    (void)fprintf(to, "program\t%s\t%s\t%s\t%s\t%s\n", program, u->synopsis, u->summary,
+    (void)fprintf(to, "program\t%s\t%s\t%s\t%s\t%s\n", u->program, u->synopsis, u->summary,
                   or_empty(u->text), or_empty(u->status));
-    free(program);
     for (size_t i = 0; i < u->option_count; i++) {
         const struct usage_option *o = &u->options[i];
         if (o->help != NULL)

@@ -14,7 +14,7 @@ struct usage_option {
 };
 
 struct usage {
-    const char *program;  /* "dgate-runtime test"; NULL: summary is a heading among commands */
+    const char *program;  /* "dgate test"; NULL: summary is a heading among commands */
     const char *synopsis; /* "[OPTION]... [FILE]..." */
     const char *summary;  /* "run test files, print TAP" */
     const char *text;     /* long description, or NULL */

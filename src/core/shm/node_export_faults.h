@@ -1,5 +1,5 @@
 /* Export faults: what a worker found wrong with a module's exports when it last loaded them on a
- * route. `dgate-cli doctor` reads them. They live in node_failures.h. */
+ * route. `dgate doctor` reads them. They live in node_failures.h. */
 #ifndef CORE_SHM_NODE_EXPORT_FAULTS_H
 #define CORE_SHM_NODE_EXPORT_FAULTS_H
 

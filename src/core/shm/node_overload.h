@@ -1,5 +1,5 @@
 /* Overload records: the limits that recently rejected requests of a service, route or namespace on this
- * node. Workers write them, and `dgate-cli doctor` reads them. They live in node_failures.h. */
+ * node. Workers write them, and `dgate doctor` reads them. They live in node_failures.h. */
 #ifndef CORE_SHM_NODE_OVERLOAD_H
 #define CORE_SHM_NODE_OVERLOAD_H
 

@@ -1,5 +1,5 @@
 /* Token rejections: routes whose service rejects fresh OAuth tokens. js/modules/lib/oauth.ts logs
- * that once a minute, in a line that begins with "token_rejected: ". `dgate-cli doctor` reads the
+ * that once a minute, in a line that begins with "token_rejected: ". `dgate doctor` reads the
  * last one. They live in node_failures.h. */
 #ifndef CORE_SHM_NODE_TOKEN_REJECTIONS_H
 #define CORE_SHM_NODE_TOKEN_REJECTIONS_H

@@ -1,4 +1,4 @@
-/* Shell completion backend: "dgate-cli --complete WORD...", called by the scripts that "dgate-cli
+/* Shell completion backend: "dgate --complete WORD...", called by the scripts that "dgate
  * completion" prints. */
 #ifndef PROGRAMS_CLI_COMPLETE_COMMAND_H
 #define PROGRAMS_CLI_COMPLETE_COMMAND_H

@@ -1,7 +1,7 @@
-/* "dgate-cli completion": prints a shell completion script.
+/* "dgate completion": prints a shell completion script.
  * The scripts only forward the words; the program computes the candidates
  * (programs/cli/complete_command.h). */
-#include <stdlib.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "core/base/container.h"
@@ -10,16 +10,15 @@
 #include "programs/cli/term/diag.h"
 
 static const struct usage USAGE = {
-    .program = "dgate-cli completion",
+    .program = "dgate completion",
     .synopsis = "bash | zsh | fish",
     .summary = "print a shell completion script",
-    .text = "To load it in the current shell, run source <(dgate-cli completion bash), the same "
-            "for zsh, or dgate-cli completion fish | source. The packages install the scripts.",
+    .text = "To load it in the current shell, run source <(dgate completion bash), the same "
+            "for zsh, or dgate completion fish | source. The packages install the scripts.",
 };
 
 /* bash splits words at "=" and ":", and completes only the part after the last of them. */
 static const char BASH[] =
-    "# Completion of dgate-cli for bash.\n"
     "_dgate_cli() {\n"
     "    local i word='' line=() found\n"
     "    for ((i = 1; i <= COMP_CWORD; i++)); do\n"
@@ -42,13 +41,9 @@ static const char BASH[] =
     "    mapfile -t COMPREPLY < <(printf '%q\\n' \"${found[@]}\")\n"
     "    [[ ${#found[@]} -gt 0 ]] || COMPREPLY=()\n"
     "    [[ ${COMPREPLY[0]} != *= ]] || compopt -o nospace\n"
-    "}\n"
-    "complete -F _dgate_cli dgate-cli\n";
+    "}\n";
 
-static const char ZSH[] =
-    "#compdef dgate-cli\n"
-    "# Completion of dgate-cli for zsh.\n"
-    "_dgate-cli() {\n"
+static const char ZSH_BODY[] =
     "    local line names=() shown=()\n"
     "    for line in \"${(@f)$(\"${words[1]}\" --complete \"${(@)words[2,CURRENT]}\" "
     "2>/dev/null)}\"; do\n"
@@ -65,13 +60,9 @@ static const char ZSH[] =
     "        compadd -S '' -l -d shown -a names\n"
     "    else\n"
     "        compadd -l -d shown -a names\n"
-    "    fi\n"
-    "}\n"
-    "if [ \"$funcstack[1]\" = _dgate-cli ]; then _dgate-cli \"$@\"; else compdef _dgate-cli "
-    "dgate-cli; fi\n";
+    "    fi\n";
 
 static const char FISH[] =
-    "# Completion of dgate-cli for fish.\n"
     "function __dgate_cli\n"
     "    set -l line (commandline -opc) (commandline -ct)\n"
     "    set -l found ($line[1] --complete $line[2..-1] 2>/dev/null)\n"
@@ -80,23 +71,39 @@ static const char FISH[] =
     "    else\n"
     "        string join \\n -- $found\n"
     "    end\n"
-    "end\n"
-    "complete -c dgate-cli -f -a '(__dgate_cli)'\n";
+    "end\n";
+
+static void print_bash(const char *name)
+{
+    (void)printf("# Completion of %s for bash.\n%scomplete -F _dgate_cli %s\n", name, BASH, name);
+}
+
+static void print_zsh(const char *name)
+{
+    (void)printf("#compdef %s\n# Completion of %s for zsh.\n", name, name);
+    (void)printf("_%s() {\n%s}\n", name, ZSH_BODY);
+    (void)printf("if [ \"$funcstack[1]\" = _%s ]; then _%s \"$@\"; else compdef _%s %s; fi\n", name,
+                 name, name, name);
+}
+
+static void print_fish(const char *name)
+{
+    (void)printf("# Completion of %s for fish.\n%scomplete -c %s -f -a '(__dgate_cli)'\n", name,
+                 FISH, name);
+}
 
 static enum exit_status print_script(struct command_call *call)
 {
     static const struct {
         const char *shell;
-        const char *script;
-    } scripts[] = {{"bash", BASH}, {"zsh", ZSH}, {"fish", FISH}};
+        void (*print)(const char *name);
+    } scripts[] = {{"bash", print_bash}, {"zsh", print_zsh}, {"fish", print_fish}};
     const char *shell = call->arguments.operands.v[0];
     for (size_t i = 0; i < ARRAY_LEN(scripts); i++) {
         if (strcmp(shell, scripts[i].shell) != 0)
             continue;
-        char *script = program_name_replace(scripts[i].script);
-        const bool is_written = fputs(script, stdout) >= 0;
-        free(script);
-        return is_written ? EXIT_STATUS_OK : EXIT_STATUS_FAILED;
+        scripts[i].print(program_name_get()); /* main() reports a failed write */
+        return EXIT_STATUS_OK;
     }
     return diag_usage("unsupported shell %s; expected bash, zsh or fish", shell);
 }
@@ -104,6 +111,6 @@ static enum exit_status print_script(struct command_call *call)
 const struct command completion_command = {
     .usage = &USAGE,
     .max_operands = 1,
-    .missing_operand = "missing shell; usage: dgate-cli completion bash | zsh | fish",
+    .missing_operand = "missing shell; usage: dgate completion bash | zsh | fish",
     .run = print_script,
 };

@@ -47,7 +47,7 @@ static void top_init(struct top *t)
 {
     *t = (struct top){
         .usage = {
-            .program = "dgate-cli",
+            .program = program_name_get(),
             .synopsis = "[OPTION]... KIND ACTION [NAME] [FIELD=VALUE]... | COMMAND",
             .summary = "command-line client for the DGate admin API",
             .text = "Manages the resources of a DGate gateway. The global options below may also "
@@ -109,7 +109,7 @@ static bool is_help(const char *word)
 static enum exit_status report_unknown_action(enum model_kind kind, const char *word)
 {
     diag_error("unknown action %s", word);
-    diag_hint("run dgate-cli %s --help to list the actions", model_kind_name(kind));
+    diag_hint("run dgate %s --help to list the actions", model_kind_name(kind));
     return EXIT_STATUS_UNKNOWN_ACTION;
 }
 
@@ -158,13 +158,13 @@ static enum exit_status report_unknown_command(const char *word)
     if (command_table_advice(word) != NULL) {
         (void)diag_usage("unknown command %s; %s", word, command_table_advice(word));
     } else if (kubectl_words_is_verb(word)) {
-        (void)diag_usage("%s needs a kind, such as route: dgate-cli %s KIND", word, word);
+        (void)diag_usage("%s needs a kind, such as route: dgate %s KIND", word, word);
     } else if (n.best != NULL) {
         (void)diag_usage("unknown command %s; did you mean %s?", word, n.best);
     } else {
         (void)diag_usage("unknown command %s", word);
     }
-    diag_hint("run dgate-cli --help to list the kinds and commands");
+    diag_hint("run dgate --help to list the kinds and commands");
     return EXIT_STATUS_USAGE;
 }
 
@@ -192,7 +192,7 @@ enum exit_status dispatch_run(char **args)
     struct arguments a;
     if (*args != NULL && strcmp(*args, "--describe") == 0) /* for tools/manual.mjs */
         return describe();
-    if (*args != NULL && strcmp(*args, "--complete") == 0) /* for dgate-cli completion */
+    if (*args != NULL && strcmp(*args, "--complete") == 0) /* for dgate completion */
         return complete_command_run(args + 1);
     if (*args != NULL && strcmp(*args, "--load") == 0 && args[1] != NULL) /* for dgate-runtime */
         return offline_config_print(args[1]);

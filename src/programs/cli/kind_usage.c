@@ -128,7 +128,7 @@ static void add_action(struct kind_usage *u, const struct action *a)
     add_action_options(u, &u->options[i], a->flags);
     add_fields(u, &u->options[i], a->flags);
     u->actions[i] = (struct usage){
-        .program = format(u, "dgate-cli %s %s", model_kind_name(u->kind), a->name),
+        .program = format(u, "dgate %s %s", model_kind_name(u->kind), a->name),
         .synopsis = format(u, "%s%s", (a->flags & ACTION_NAME) != 0 ? "NAME " : "",
                            (a->flags & ACTION_FIELDS) != 0 ? "FIELD=VALUE..." : "[OPTION]..."),
         .summary =
@@ -148,7 +148,7 @@ struct kind_usage *kind_usage_create(enum model_kind kind)
         if (action_is_for(*a, kind))
             add_action(u, *a);
     u->top = (struct usage){
-        .program = format(u, "dgate-cli %s", model_kind_name(kind)),
+        .program = format(u, "dgate %s", model_kind_name(kind)),
         .synopsis = "ACTION [NAME] [FIELD=VALUE]...",
         .summary = format(u, "%s (alias: %s)", kind_names_summary(kind), kind_names_alias(kind)),
         .commands = u->commands,

@@ -1,4 +1,4 @@
-/* Resource help: the usage of "dgate-cli KIND" and "dgate-cli KIND ACTION", generated from
+/* Resource help: the usage of "dgate KIND" and "dgate KIND ACTION", generated from
  * config/model/fields/fields.h. */
 #ifndef PROGRAMS_CLI_KIND_USAGE_H
 #define PROGRAMS_CLI_KIND_USAGE_H
@@ -12,10 +12,10 @@ struct kind_usage;
 struct kind_usage *kind_usage_create(enum model_kind kind);
 void kind_usage_destroy(struct kind_usage *u);
 
-/* Returns the usage of "dgate-cli route", whose commands are the actions. */
+/* Returns the usage of "dgate route", whose commands are the actions. */
 const struct usage *kind_usage_top(const struct kind_usage *u);
 
-/* Returns the usage of "dgate-cli route create", whose options are the accepted fields. */
+/* Returns the usage of "dgate route create", whose options are the accepted fields. */
 const struct usage *kind_usage_action(const struct kind_usage *u, const struct action *a);
 
 #endif

@@ -103,7 +103,7 @@ static const struct err DIVERGED = {
     .code = ERR_UNAVAILABLE,
     .msg =
         "this node is ahead of the cluster log, which was wiped or set back: it serves its state "
-        "and rejects changes; run dgate-cli cluster recover NODE against the node whose state "
+        "and rejects changes; run dgate cluster recover NODE against the node whose state "
         "the cluster should keep"};
 static const struct err DUPLICATE = {
     .code = ERR_UNAVAILABLE,
@@ -112,7 +112,7 @@ static const struct err DUPLICATE = {
 static const struct err OUTNUMBERED = {
     .code = ERR_UNAVAILABLE,
     .msg = "half or more of the nodes are ahead of the cluster log, so changes could get lost: run "
-           "dgate-cli cluster recover NODE against the node whose state the cluster should keep"};
+           "dgate cluster recover NODE against the node whose state the cluster should keep"};
 
 static void step(struct replicated *r);
 static void follow(struct replicated *r);
@@ -398,7 +398,7 @@ static void bootstrap(struct replicated *r)
         timeout_set(&r->retry, POLL_MS);
     } else if (replicated_engine_has_diverged_node(&r->engine)) {
         (void)err_set(&e, ERR_UNAVAILABLE,
-                      "the cluster log was wiped, but other nodes have its state: run dgate-cli "
+                      "the cluster log was wiped, but other nodes have its state: run dgate "
                       "cluster recover NODE against one of them");
         fail(r, &e);
     } else {

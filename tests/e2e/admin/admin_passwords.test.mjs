@@ -21,7 +21,7 @@ test('hashes can replace passwords, and failed logins are logged and throttled',
     await withGateway({ workers: 1, admin: { auth_method: 'basic', basic_auth: { users } } }, async (gateway) => {
         const statusOf = async (user, password) => (await gateway.admin('GET', '/changelog', undefined, as(user, password))).status;
         assert.deepEqual(await Promise.all([statusOf('ann', 'p:ässword one'), statusOf('bob', 'Hello world!'), statusOf('carl', 'plain'), statusOf('dora', '$y$cut')]), [200, 200, 200, 200]);
-        await gateway.logged(/warn .*users\[2\]\.password: is in plain text: replace it with the output of dgate-cli hash-password/);
+        await gateway.logged(/warn .*users\[2\]\.password: is in plain text: replace it with the output of dgate hash-password/);
         await gateway.logged(/warn .*users\[3\]\.password: looks like a hash but is malformed/);
         assert.doesNotMatch(gateway.log, /users\[[01]\]\.password/);
 

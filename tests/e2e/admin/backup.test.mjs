@@ -212,7 +212,7 @@ test('restore has the safeguards of apply and requires an admin', async () => {
 
 test('a file that is not a backup is reported as such', async () => {
     await withGateway({ workers: 1 }, async (gateway) => {
-        for (const [text, why] of [['services: []\n', /is not a backup, or is truncated: invalid JSON \(/], ['{}', /is not a backup; use dgate-cli apply/]]) {
+        for (const [text, why] of [['services: []\n', /is not a backup, or is truncated: invalid JSON \(/], ['{}', /is not a backup; use dgate apply/]]) {
             const { status, stderr } = await cli(gateway.adminUrl, 'restore -', { input: text });
             assert.equal(status, 2);
             assert.match(stderr, why);

@@ -129,7 +129,7 @@ const MORE = [
     ['document list', 2, /missing collection; use --collection NAME/],
     ['document delete 1 --all -c notes', 2, /--all cannot be used with an id \(1\)/],
     ['route list --file x', 2, /--file is only valid for create/],
-    ['get users-route', 2, /get needs a kind, such as route: dgate-cli get KIND/],
+    ['get users-route', 2, /get needs a kind, such as route: dgate get KIND/],
     ['ruote list', 2, /unknown command ruote; did you mean route\?/],
     ['route list --frob', 2, /--frob requires a value/],
     ['namespace create ..', 0, { name: '..' }],
@@ -164,12 +164,12 @@ test('help is generated from the field table', async () => {
     for (const line of ['service create --help', 'help service create', 'service help create', 'svc mk -h']) {
         const { stdout, status } = await run(line);
         assert.equal(status, 0, line);
-        assert.match(stdout, /^usage: dgate-cli service create /, line);
+        assert.match(stdout, /^usage: dgate service create /, line);
         assert.match(stdout, /--urls LIST +required: upstream URLs/, line);
         assert.match(stdout.replace(/\s+/g, ' '), /--failTimeout DURATION how long a URL stays ejected; then one request at a time probes it \(1ms to 24h; default 10s\)/, line);
         assert.match(stdout.replace(/\s+/g, ' '), /\(round_robin, least_conn, hash, peak_ewma; default round_robin\)/, line);
     }
-    assert.match((await run('service')).stdout, /^usage: dgate-cli service ACTION/);
+    assert.match((await run('service')).stdout, /^usage: dgate service ACTION/);
     assert.match((await run('')).stdout, /\n {2}route +manage routes/);
 });
 

@@ -69,7 +69,7 @@ test('tokens are shown once and authenticate', async () => {
 
     const rejected = await cli(gateway.adminUrl, `login ${gateway.adminUrl} --with-token`, { home, input: 'dgt_wrong\n' });
     assert.equal(rejected.status, 1);
-    assert.match(rejected.stderr, /401 .*invalid key or token\n.*dgate-cli login/s);
+    assert.match(rejected.stderr, /401 .*invalid key or token\n.*dgate login/s);
 });
 
 test('a permission error names the missing role and who can grant it', async () => {
@@ -78,10 +78,10 @@ test('a permission error names the missing role and who can grant it', async () 
     await run('service create s urls=http://127.0.0.1:1 -n default', { env });
     const rejected = await cli(gateway.adminUrl, 'service create s urls=http://127.0.0.1:1 -n shop', { env });
     assert.equal(rejected.status, 1);
-    assert.match(rejected.stderr, /403 error from server: to change service shop\/s needs the role editor in shop, and you have viewer there: ask an admin for it\n.*dgate-cli status to see your user/);
+    assert.match(rejected.stderr, /403 error from server: to change service shop\/s needs the role editor in shop, and you have viewer there: ask an admin for it\n.*dgate status to see your user/);
     assert.equal((await cli(gateway.adminUrl, 'user list', { env })).status, 1);
     const anonymous = await cli(gateway.adminUrl, 'service list', {});
-    assert.match(anonymous.stderr, /401 error from server: unauthorized: authentication required.*\n.*dgate-cli login/);
+    assert.match(anonymous.stderr, /401 error from server: unauthorized: authentication required.*\n.*dgate login/);
     const login = await cli(gateway.adminUrl, `login ${gateway.adminUrl}`, { home: gateway.dir, terminal: true, input: 'ada\none\n' });
     assert.equal(login.status, 0, login.stdout);
     assert.match(login.stdout, /logged in as ada; the current context is 127\.0\.0\.1:\d+/);

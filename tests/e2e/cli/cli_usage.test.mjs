@@ -14,15 +14,16 @@ async function assertRejected(line, message) {
 }
 
 test('each command and action has help, and rejects a wrong option before its operands', async () => {
-    const all = [...(await run('--describe')).stdout.matchAll(/^program\tdgate-cli ([^\t]+)/gm)].map(([, name]) => name);
+    const all = [...(await run('--describe')).stdout.matchAll(/^program\t\S+ ([^\t]+)/gm)].map(([, name]) => name);
     // The kinds share their actions, so one kind stands for all.
     const commands = new Map(all.filter((name) => !all.includes(`${name} list`)).map((name) => [name.replace(/^\S+ /, 'KIND '), name]));
     assert.ok(commands.has('apply') && commands.has('KIND explain'));
     for (const name of commands.values()) {
         const { status, stdout, stderr } = await run(`${name} --help -Z`);
         assert.deepEqual([status, stderr], [0, ''], name);
-        assert.ok(stdout.includes(`dgate-cli ${name}`), stdout);
-        await assertRejected(`${name} a b c d -Z --help`, new RegExp(`^dgate-cli ${name}: unknown option -Z \\(allowed: .*--admin`));
+        const command = name === 'dev' ? 'dgate-cli dev' : `dgate ${name}`; // "dgate dev" is another command
+        assert.ok(stdout.includes(command), stdout);
+        await assertRejected(`${name} a b c d -Z --help`, new RegExp(`^${command}: unknown option -Z \\(allowed: .*--admin`));
     }
 });
 
@@ -32,7 +33,7 @@ test('a surplus operand is named before the address is checked', async () => {
         'expand a', 'export', 'failures a', 'failures --unmatched', 'health', 'history route a', 'import a', 'import nginx a', 'login ftp://',
         'logout', 'profile -o yaml', 'restore a', 'revert a', 'rollback', 'route explain a', 'schema a', 'service health a', 'stats route a',
         'status', 'top route', 'trace a -o yaml', 'usage --reset', 'version',
-    ]) await assertRejected(`${line} surplus`, /^dgate-cli: unexpected argument 'surplus'; usage: dgate-cli /);
+    ]) await assertRejected(`${line} surplus`, /^dgate-cli: unexpected argument 'surplus'; usage: (dgate|dgate-cli(?= dev)) /);
 });
 
 test('the first error ends the command', async () => {
@@ -83,6 +84,6 @@ test('only some commands check the operands before --help', async () => {
     for (const [name, expected] of [['status', 0], ['apply', 0], ['export', 2], ['history', 2]]) {
         const { status, stdout } = await run(`${name} a --help`);
         assert.equal(status, expected, name);
-        assert.ok(stdout.includes(`dgate-cli ${name}`), stdout);
+        assert.ok(stdout.includes(`dgate ${name}`), stdout);
     }
 });

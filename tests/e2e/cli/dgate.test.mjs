@@ -38,7 +38,7 @@ test('one help text and one completion have all commands, and dgate-cli keeps it
     }
     await expect('/', ['relaod'], 2, /^dgate: unknown command relaod; did you mean reload\?\n.*run dgate --help/);
     await expect('/', ['init', '--nope'], 2, /^dgate init: unknown option --nope/);
-    await expect('/', ['reload'], 2, /^dgate-cli: unknown command reload/, { program: CLI });
+    await expect('/', ['reload'], 2, /^dgate-cli: unknown command reload\n.*run dgate --help/, { program: CLI });
     await expect('/', ['--context', 'production', 'reload'], 2, /reload works on this machine/);
 
     const complete = (...words) => execFileSync('bash', ['-c', `. <("$0" completion bash); complete -p dgate >/dev/null || exit

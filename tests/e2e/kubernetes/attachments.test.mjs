@@ -38,7 +38,7 @@ after(async () => {
 test('doctor names an outdated CRD and its fix, until it is applied', async () => {
     const findings = async () => (await pod.admin('GET', '/api/v1/attention')).json.data.filter((f) => f.job === 'kubernetes_crds');
     const [finding, ...others] = await until('the CRD is reported', async () => (await findings()).length > 0 && findings());
-    assert.match(JSON.stringify(finding), /policies\.dgate\.io is older .* spec\.compress; run: dgate-cli schema Policy \| kubectl apply/);
+    assert.match(JSON.stringify(finding), /policies\.dgate\.io is older .* spec\.compress; run: dgate schema Policy \| kubectl apply/);
     assert.deepEqual(others, []);
     crds['policies.dgate.io'] = await schemaOf('Policy');
     await until('the finding ends', async () => (await findings()).length === 0, 70000);

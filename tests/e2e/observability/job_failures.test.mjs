@@ -53,7 +53,7 @@ describe('job failures', { concurrency: 2 }, () => {
         assert.deepEqual([first.check, first.severity, first.kind, first.name, pauseOf(first)], ['job_failed', 'error', 'domain', 'shop', 20 * 60000]);
         const doctor = await cli(gateway.adminUrl, 'doctor');
         assert.equal(doctor.status, 1);
-        assert.match(doctor.stdout, /domain shop \(job_failed\).*not today.*next attempt at \d{4}.*dgate-cli domain retry shop/s);
+        assert.match(doctor.stdout, /domain shop \(job_failed\).*not today.*next attempt at \d{4}.*dgate domain retry shop/s);
         assert.equal(await gauge(gateway, 'failing', 'acme'), 1);
         assert.equal(await gauge(gateway, 'next_attempt_timestamp_seconds', 'acme'), Math.floor(Date.parse(first.nextAttemptAt) / 1000));
         assert.equal(await gauge(gateway, 'last_failure_timestamp_seconds', 'acme'), Math.floor(Date.parse(first.failedAt) / 1000));

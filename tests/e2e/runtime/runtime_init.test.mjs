@@ -1,4 +1,4 @@
-// dgate-runtime init: the generated project passes its own tests and checks, and no file is overwritten.
+// dgate init: the generated project passes its own tests and checks, and no file is overwritten.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -39,11 +39,11 @@ test('a new folder passes test, check and tsc', () => withFolder((folder, runtim
 test('nothing is written if one of the files exists', () => withFolder((folder, runtime) => {
     writeFileSync(join(folder, 'tsconfig.json'), '{}');
     const rejected = runtime('init');
-    assert.deepEqual([rejected.status, rejected.stdout, rejected.stderr], [1, '', 'dgate-runtime init: ./tsconfig.json: File exists\n']);
+    assert.deepEqual([rejected.status, rejected.stdout, rejected.stderr], [1, '', 'dgate init: ./tsconfig.json: File exists\n']);
     assert.deepEqual(readdirSync(folder), ['tsconfig.json']);
     assert.equal(readFileSync(join(folder, 'tsconfig.json'), 'utf8'), '{}');
-    assert.match(runtime('init', 'tsconfig.json').stderr, /^dgate-runtime init: tsconfig.json: Not a directory$/m);
-    assert.match(runtime('init', 'no/such').stderr, /^dgate-runtime init: no\/such: No such file or directory$/m);
+    assert.match(runtime('init', 'tsconfig.json').stderr, /^dgate init: tsconfig.json: Not a directory$/m);
+    assert.match(runtime('init', 'no/such').stderr, /^dgate init: no\/such: No such file or directory$/m);
     assert.equal(runtime('init', 'a', 'b').status, 2);
     assert.ok(!existsSync(join(folder, 'a')));
 }));

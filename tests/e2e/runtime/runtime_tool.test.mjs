@@ -1057,7 +1057,7 @@ test('wrong usage is refused with what is allowed', async () => {
     }
     for (const command of [[], ['test'], ['check'], ['run'], ['bench']]) {
         const { stdout, status } = await run([...command, '--help']);
-        assert.match(stdout, /^usage: dgate-runtime /);
+        assert.match(stdout, command[0] === 'test' ? /^usage: dgate test / : /^usage: dgate-runtime /);
         assert.equal(status, 0);
     }
     assert.equal((await run(['--version'])).stdout, `dgate-runtime ${versionLine()}`);

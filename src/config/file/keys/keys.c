@@ -407,7 +407,7 @@ const struct keys_key keys_all[] = {
         .guards = true, .doc = "authentication method"),
     MAP("admin.basic_auth", "settings for auth_method basic"),
     KEY("admin.basic_auth.users", KEYS_USERS, admin.users, .guards = true,
-        .doc = "admin users, each with username and password; dgate-cli hash-password hashes "
+        .doc = "admin users, each with username and password; dgate hash-password hashes "
                "a password"),
     MAP("admin.key_auth", "settings for auth_method key"),
     KEY("admin.key_auth.keys", KEYS_STRINGS, admin.keys, .max = SECRET_BYTES,

@@ -1,4 +1,4 @@
-/* Resource files for "dgate-cli apply" and "dev": the lists at the top level and in
+/* Resource files for "dgate apply" and "dev": the lists at the top level and in
  * proxy.init_resources. The server's settings are skipped. */
 #ifndef CONFIG_FILE_LOAD_RESOURCE_FILE_H
 #define CONFIG_FILE_LOAD_RESOURCE_FILE_H

@@ -241,7 +241,7 @@ static json_t *of_file(const char *draft)
             add_key(keys, &keys_all[i], keys_all[i].alias);
     }
     json_t *root = json_pack("{s:s, s:s, s:s}", "$schema", draft, "title", "DGate", "description",
-                             "a file for dgate-server or dgate-cli apply");
+                             "a file for dgate-server or dgate apply");
     json_put(definitions, "siteSettings",
              file_schema_create(sites_schema_direct(references_to(definitions, "module"))));
     (void)json_object_update_new(root, file_schema_create(keys));

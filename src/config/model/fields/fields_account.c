@@ -19,7 +19,7 @@ static const struct fields_field user_fields[] = {
      AT(user.password),
      .max = MODEL_PASSWORD_MAX,
      .check = checks_secret,
-     .doc = "password, or its hash from dgate-cli hash-password; only a hash is stored"},
+     .doc = "password, or its hash from dgate hash-password; only a hash is stored"},
     ROLES_FIELD(user.roles),
     TIME_FIELD("createdAt", "created_at", user.created_at,
                "creation time; set by the server, ignored on input"),

@@ -139,7 +139,7 @@ static bool needs_hash(struct admin_request *rq, struct change_item *item, admin
     } else if (password_hash_has_prefix(password)) {
         reject(rq, item, "password",
                "looks like a hash but is malformed: give the password itself, or the output of "
-               "dgate-cli hash-password");
+               "dgate hash-password");
     } else if (password_hash_validate_password(password, &e) != ERR_OK) {
         reject(rq, item, "password", e.msg);
     } else {

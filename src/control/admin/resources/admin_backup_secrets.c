@@ -105,7 +105,7 @@ void admin_backup_secrets_decrypt(json_t *file, const struct keyring *own,
     if (keyring_find(keys, id) == NULL) {
         model_problems_add(problems, "encryptionKeyId",
                            "the backup is encrypted with the key %.*s, which this server lacks: "
-                           "pass it with dgate-cli restore --key-file",
+                           "pass it with dgate restore --key-file",
                            STR_ARG(id));
         return;
     }

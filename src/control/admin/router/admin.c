@@ -594,7 +594,7 @@ static bool reject_stalled(struct admin_request *rq, const struct endpoint *e)
         return false;
     admin_response_error(rq, ADMIN_CODE_NODE_UNAVAILABLE,
                          "this node cannot apply its cluster's changes: use another node; "
-                         "dgate-cli cluster says why");
+                         "dgate cluster says why");
     return true;
 }
 

@@ -52,7 +52,7 @@ static void report_outdated(struct crd *c, const char *path)
     char text[2 * CRD_COMPARE_PATH_SIZE + 100];
     (void)snprintf(text, sizeof(text),
                    "the CRD %s." CRD_SPEC_GROUP " is older than this release, for example in %s; "
-                   "run: dgate-cli schema %s | kubectl apply --server-side --force-conflicts -f -",
+                   "run: dgate schema %s | kubectl apply --server-side --force-conflicts -f -",
                    c->kind->resource, path, c->kind->name);
     if (c->state != OUTDATED)
         log_warn("kubernetes", "%s", text);

@@ -1,4 +1,4 @@
-/* "dgate-cli change-password": changes the current user's admin API password. */
+/* "dgate change-password": changes the current user's admin API password. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,7 +12,7 @@
 #include "programs/cli/term/terminal.h"
 
 static const struct usage USAGE = {
-    .program = "dgate-cli change-password",
+    .program = "dgate change-password",
     .synopsis = "",
     .summary = "change your admin API password",
     .text = "Prompts for the old and the new password, or reads one line of standard input for "
@@ -86,7 +86,7 @@ static enum exit_status check(struct command_call *call)
     if (call->arguments.operands.n == 0)
         return EXIT_STATUS_OK;
     return diag_usage("do not pass a password on the command line, where other users can see it; "
-                      "dgate-cli change-password prompts for it");
+                      "dgate change-password prompts for it");
 }
 
 const struct command change_password_command = {

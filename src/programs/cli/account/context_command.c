@@ -1,4 +1,4 @@
-/* "dgate-cli context": lists, selects, adds and removes contexts. */
+/* "dgate context": lists, selects, adds and removes contexts. */
 #include <string.h>
 
 #include "core/base/container.h"
@@ -24,7 +24,7 @@ static const char *const KEYS[] = {
 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli context",
+    .program = "dgate context",
     .synopsis = "ls | use NAME | add NAME --url URL [OPTION]... | rm NAME",
     .summary = "manage contexts (named servers and their credentials)",
     .text = "Commands use the current context unless --context or --admin is given. Contexts are "
@@ -46,7 +46,7 @@ static enum exit_status list(const struct global_options *g, const struct contex
         json_push(rows, row);
     }
     if (json_array_size(rows) == 0)
-        diag_note("no contexts found; run dgate-cli login URL to create one");
+        diag_note("no contexts found; run dgate login URL to create one");
     print_rows(g->format, rows);
     json_decref(rows);
     return EXIT_STATUS_OK;

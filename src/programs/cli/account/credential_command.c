@@ -1,4 +1,4 @@
-/* "dgate-cli credential": creates an API key or password for a caller. */
+/* "dgate credential": creates an API key or password for a caller. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -36,7 +36,7 @@ static const struct usage_option OPTIONS[] = {
 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli credential",
+    .program = "dgate credential",
     .synopsis = "COLLECTION [OPTION]...",
     .summary = "create, list or revoke the API keys and passwords of callers",
     .text = "COLLECTION is the collection that a route names in auth.credentials. An API key is "
@@ -125,7 +125,7 @@ static enum exit_status run(struct command_call *call)
         return diag_usage("--list takes only --caller");
     if (*collection == '\0' ||
         json_object_set_new(call->body, "collection", json_string(collection)) != 0)
-        return diag_usage("missing collection; usage: dgate-cli credential COLLECTION");
+        return diag_usage("missing collection; usage: dgate credential COLLECTION");
     enum exit_status status = command_connect(call, !lists);
     if (status == EXIT_STATUS_OK)
         status = set_password(call->body);

@@ -1,4 +1,4 @@
-/* Lists and revokes the API keys and passwords of callers, for "dgate-cli credential". */
+/* Lists and revokes the API keys and passwords of callers, for "dgate credential". */
 #ifndef PROGRAMS_CLI_ACCOUNT_CREDENTIAL_LIST_H
 #define PROGRAMS_CLI_ACCOUNT_CREDENTIAL_LIST_H
 

@@ -1,4 +1,4 @@
-/* "dgate-cli hash-password": prints the hash of a password. */
+/* "dgate hash-password": prints the hash of a password. */
 #include <stdlib.h>
 
 #include "core/credentials/password_hash.h"
@@ -7,7 +7,7 @@
 #include "programs/cli/term/password_input.h"
 
 static const struct usage USAGE = {
-    .program = "dgate-cli hash-password",
+    .program = "dgate hash-password",
     .synopsis = "",
     .summary = "hash a password for a configuration file or user",
     .text = "Prompts for the password twice, or reads one line from standard input. The hash is "
@@ -20,7 +20,7 @@ static enum exit_status print_hash(struct command_call *call)
     struct err e = {0};
     if (call->arguments.operands.n > 0) {
         return diag_usage("do not pass a password on the command line, where other users can see "
-                          "it; dgate-cli hash-password prompts for it");
+                          "it; dgate hash-password prompts for it");
     }
     char *password = password_input_read("password");
     if (password == NULL)

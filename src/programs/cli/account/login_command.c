@@ -1,4 +1,4 @@
-/* "dgate-cli login": detects the authentication scheme of a server, prompts for credentials,
+/* "dgate login": detects the authentication scheme of a server, prompts for credentials,
  * verifies them, and stores them in a context that becomes the current one. */
 #include <stdlib.h>
 #include <string.h>
@@ -24,7 +24,7 @@ static const struct usage_option OPTIONS[] = {
 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli login",
+    .program = "dgate login",
     .synopsis = "[URL] [--with-token]",
     .summary = "log in to a server and make it the current context",
     .text = "Prompts for a user name and password, or for a key, depending on the server. The "

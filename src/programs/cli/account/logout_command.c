@@ -1,10 +1,10 @@
-/* "dgate-cli logout": removes the credentials from a context. */
+/* "dgate logout": removes the credentials from a context. */
 #include "programs/cli/client/command.h"
 #include "programs/cli/client/contexts.h"
 #include "programs/cli/term/diag.h"
 
 static const struct usage USAGE = {
-    .program = "dgate-cli logout",
+    .program = "dgate logout",
     .synopsis = "[--context NAME]",
     .summary = "remove the stored credentials for a server",
     .text = "Removes the user, password and token from the context. The context itself remains.",

@@ -1,4 +1,4 @@
-/* "dgate-cli apply": applies resource files in one atomic change. */
+/* "dgate apply": applies resource files in one atomic change. */
 #include "core/base/container.h"
 #include "programs/cli/apply/apply_watch.h"
 #include "programs/cli/apply/plan_input.h"
@@ -20,7 +20,7 @@ static const struct usage_option OPTIONS[] = {
 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli apply",
+    .program = "dgate apply",
     .synopsis = "-f FILE [OPTION]...",
     .summary = "apply resource files in one atomic change",
     .text = "Shows the plan and, on a terminal, asks for confirmation. Resources that are not in "

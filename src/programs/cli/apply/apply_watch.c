@@ -79,7 +79,7 @@ enum exit_status apply_watch_begin(struct client *c, const json_t *plan,
 static enum exit_status leave(const struct apply_watch *w, int status, const char *why)
 {
     diag_error("revision %lld was not reverted: %s", w->revision, why);
-    diag_hint("to undo it, run dgate-cli revert %lld", w->revision);
+    diag_hint("to undo it, run dgate revert %lld", w->revision);
     return (enum exit_status)status;
 }
 
@@ -106,7 +106,7 @@ static enum exit_status apply_revert(const struct apply_watch *w, const json_t *
         api_call_plan(w->client, "/api/v1/rollback", NULL, body, NULL, &response);
     json_decref(body);
     if (status != EXIT_STATUS_OK)
-        return leave(w, NOT_REVERTED, "the server did not confirm it; see dgate-cli history");
+        return leave(w, NOT_REVERTED, "the server did not confirm it; see dgate history");
     const json_t *done = json_object_get(response.json, "data");
     diag_note("reverted revision %lld: revision %lld", w->revision,
               (long long)json_get_int(done, "revision"));
@@ -137,7 +137,7 @@ static enum exit_status revert(const struct apply_watch *w)
         api_call_plan(w->client, "/api/v1/rollback", NULL, body, NULL, &response);
     json_decref(body);
     if (status != EXIT_STATUS_OK) {
-        diag_error("revision %lld was not reverted; see dgate-cli history", w->revision);
+        diag_error("revision %lld was not reverted; see dgate history", w->revision);
         return (enum exit_status)NOT_REVERTED;
     }
     const bool is_safe = check_guards(w, response.json, &guard) == ERR_OK;

@@ -14,12 +14,12 @@ const struct usage_option backup_command_acme = {
     "--acme", NULL, NULL, "include ACME certificates and accounts in the backup"};
 
 static const struct usage USAGE = {
-    .program = "dgate-cli backup",
+    .program = "dgate backup",
     .synopsis = "FILE",
     .summary = "save the full server state to a file",
     .text =
         "The backup includes documents, secrets, users and tokens, so only you can read the file. "
-        "Use - for standard output, and dgate-cli restore to restore it. Requires the admin role.",
+        "Use - for standard output, and dgate restore to restore it. Requires the admin role.",
     .options = &backup_command_acme,
     .option_count = 1,
 };
@@ -64,7 +64,7 @@ static enum exit_status run(struct command_call *call)
 const struct command backup_command = {
     .usage = &USAGE,
     .max_operands = 1,
-    .missing_operand = "missing file name; usage: dgate-cli backup FILE",
+    .missing_operand = "missing file name; usage: dgate backup FILE",
     .needs_client = true,
     .run = run,
 };

@@ -1,4 +1,4 @@
-/* "dgate-cli backup": saves the server's state to a file. */
+/* "dgate backup": saves the server's state to a file. */
 #ifndef PROGRAMS_CLI_APPLY_BACKUP_COMMAND_H
 #define PROGRAMS_CLI_APPLY_BACKUP_COMMAND_H
 

@@ -1,4 +1,4 @@
-/* "dgate-cli diff": shows what apply would change. */
+/* "dgate diff": shows what apply would change. */
 #include "core/base/container.h"
 #include "programs/cli/apply/offline_config.h"
 #include "programs/cli/apply/plan_credentials.h"
@@ -19,7 +19,7 @@ enum { DIFFERENT = 1, DIFF_FAILED = 6 };
 static const struct usage_option OPTIONS[] = {PLAN_INPUT_OPTIONS};
 
 static const struct usage USAGE = {
-    .program = "dgate-cli diff",
+    .program = "dgate diff",
     .synopsis = "[OPTION]... [FILE]...",
     .summary = "show what apply would change",
     .text = "The default file is dgate.yaml.",

@@ -13,7 +13,7 @@ static const struct usage_option OPTIONS[] = {
 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli expand",
+    .program = "dgate expand",
     .synopsis = "[FILE]",
     .summary = "print the resources and settings that the sites of a file expand into",
     .text =

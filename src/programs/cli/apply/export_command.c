@@ -1,4 +1,4 @@
-/* "dgate-cli export": prints the server's resources as a resource file.
+/* "dgate export": prints the server's resources as a resource file.
  * Applying an export to the server that it came from changes nothing. */
 #include "core/base/container.h"
 #include "core/codec/url.h"
@@ -19,7 +19,7 @@ static const struct usage_option OPTIONS[] = {
 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli export",
+    .program = "dgate export",
     .synopsis = "[--set NAME] [--split DIR]",
     .summary = "export all resources in the format that apply reads",
     .text = "Prints YAML, or JSON with -o json. Secret data is omitted, and apply keeps the "

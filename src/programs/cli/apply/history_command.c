@@ -1,4 +1,4 @@
-/* "dgate-cli history": lists the changes to resources. */
+/* "dgate history": lists the changes to resources. */
 #include "core/base/container.h"
 #include "core/codec/json/json_access.h"
 #include "programs/cli/apply/plan_text.h"
@@ -27,7 +27,7 @@ static const struct usage_option OPTIONS[] = {
 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli history",
+    .program = "dgate history",
     .synopsis = "[KIND [NAME]] [OPTION]...",
     .summary = "show the change history, newest first",
     .options = OPTIONS,
@@ -125,7 +125,7 @@ static enum exit_status show(struct command_call *call)
 static enum exit_status check(struct command_call *call)
 {
     if (call->arguments.operands.n > 0 && kind_of(call) == NULL)
-        return diag_usage("unknown resource kind %s; run dgate-cli --help to list the kinds",
+        return diag_usage("unknown resource kind %s; run dgate --help to list the kinds",
                           call->arguments.operands.v[0]);
     return command_check_operands(&call->arguments, 2);
 }

@@ -1,4 +1,4 @@
-/* "dgate-cli plan": apply --dry-run under the name that Terraform gives it. */
+/* "dgate plan": apply --dry-run under the name that Terraform gives it. */
 #include "core/base/container.h"
 #include "programs/cli/apply/offline_config.h"
 #include "programs/cli/apply/plan_effects.h"
@@ -18,7 +18,7 @@ static const struct usage_option OPTIONS[] = {
 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli plan",
+    .program = "dgate plan",
     .synopsis = "[OPTION]... [FILE]...",
     .summary = "show what apply would change, and its effect on requests",
     .text = "Prints the plan of apply --dry-run. Then it runs the old and the new configuration "

@@ -1,4 +1,4 @@
-/* "dgate-cli restore": restores the server's state from a backup. */
+/* "dgate restore": restores the server's state from a backup. */
 #include <string.h>
 #include <unistd.h>
 
@@ -24,7 +24,7 @@ static const struct usage_option OPTIONS[] = {
 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli restore",
+    .program = "dgate restore",
     .synopsis = "FILE",
     .summary = "restore the server state from a backup",
     .text = "Shows the plan and, on a terminal, asks for confirmation. Resources that are not in "
@@ -49,7 +49,7 @@ static json_t *read_backup(const char *path)
     } else if (file == NULL) {
         (void)diag_usage("%s is not a backup, or is truncated: invalid JSON (%s)", path, e.msg);
     } else if (json_object_get(file, "dgateBackup") == NULL) {
-        (void)diag_usage("%s is not a backup; use dgate-cli apply for resource files", path);
+        (void)diag_usage("%s is not a backup; use dgate apply for resource files", path);
         json_decref(file);
         file = NULL;
     }
@@ -91,6 +91,6 @@ const struct command restore_command = {
     .numbers = {[DELETES] = {.max = INT64_MAX, .fallback = PLAN_INPUT_DELETES_DEFAULT}},
     .checks_after_help = true,
     .max_operands = 1,
-    .missing_operand = "missing backup file; usage: dgate-cli restore FILE",
+    .missing_operand = "missing backup file; usage: dgate restore FILE",
     .run = restore,
 };

@@ -1,4 +1,4 @@
-/* "dgate-cli rollback": rolls all resources back to a revision. */
+/* "dgate rollback": rolls all resources back to a revision. */
 #include "core/base/container.h"
 #include "core/codec/json/json_access.h"
 #include "programs/cli/apply/plan_input.h"
@@ -9,13 +9,13 @@
 enum { TO, DELETES, DRY_RUN };
 
 static const struct usage_option OPTIONS[] = {
-    [TO] = {"--to", NULL, "REVISION", "last revision to keep (see dgate-cli history)"},
+    [TO] = {"--to", NULL, "REVISION", "last revision to keep (see dgate history)"},
     [DELETES] = PLAN_INPUT_MAX_DELETES,
     [DRY_RUN] = PLAN_INPUT_DRY_RUN,
 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli rollback",
+    .program = "dgate rollback",
     .synopsis = "--to REVISION",
     .summary = "roll all resources back to an earlier revision",
     .text = "The rollback is one atomic change, which can itself be rolled back. Use --namespace "
@@ -28,7 +28,7 @@ static const struct usage USAGE = {
 static enum exit_status roll_back(struct command_call *call)
 {
     if (!command_has(call, TO))
-        return diag_usage("missing --to REVISION; run dgate-cli history to list the revisions");
+        return diag_usage("missing --to REVISION; run dgate history to list the revisions");
     json_put_int(call->body, "to", (json_int_t)call->numbers[TO]);
     const struct plan_run r = {.call = call,
                                .path = "/api/v1/rollback",

@@ -1,4 +1,4 @@
-/* Resource actions: "dgate-cli KIND ACTION". Each is one file, and a row in actions.def. */
+/* Resource actions: "dgate KIND ACTION". Each is one file, and a row in actions.def. */
 #ifndef PROGRAMS_CLI_CLIENT_ACTION_H
 #define PROGRAMS_CLI_CLIENT_ACTION_H
 

@@ -43,14 +43,14 @@ static enum exit_status print_hint(long status, const json_t *body)
 {
     switch (status) {
     case UNAUTHORIZED:
-        diag_hint("authenticate with dgate-cli login, --auth USER:PASSWORD or $DGATE_ADMIN_AUTH, "
+        diag_hint("authenticate with dgate login, --auth USER:PASSWORD or $DGATE_ADMIN_AUTH, "
                   "or set $DGATE_ADMIN_TOKEN");
         return EXIT_STATUS_FAILED;
     case FORBIDDEN:
         if (has_code(body, "address_not_allowed", "address is not allowed"))
             diag_hint("add your address to admin.allow_list on the server");
         else if (has_code(body, "role_required", "needs the role"))
-            diag_hint("run dgate-cli status to see your user and roles");
+            diag_hint("run dgate status to see your user and roles");
         return EXIT_STATUS_FAILED;
     case PRECONDITION_FAILED:
         diag_hint("review the current state, then retry the command");

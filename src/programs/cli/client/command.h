@@ -1,4 +1,4 @@
-/* Command driver: parses the arguments of "dgate-cli COMMAND", opens the client and runs the
+/* Command driver: parses the arguments of "dgate COMMAND", opens the client and runs the
  * command. Each command is one file with a struct command, and a row in commands.def. */
 #ifndef PROGRAMS_CLI_CLIENT_COMMAND_H
 #define PROGRAMS_CLI_CLIENT_COMMAND_H

@@ -123,7 +123,7 @@ enum exit_status contexts_require(const struct contexts *c, const char *name, js
         (void)diag_usage("context %s not found; available contexts: %s", name, buf_cstr(&names));
     } else {
         (void)diag_usage("context %s not found", name);
-        diag_hint("run dgate-cli login URL to create one");
+        diag_hint("run dgate login URL to create one");
     }
     buf_finish(&names);
     return EXIT_STATUS_USAGE;

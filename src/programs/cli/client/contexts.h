@@ -13,7 +13,7 @@ struct contexts {
     json_t *named; /* member of root: the contexts by name */
 };
 
-/* Context keys: key, option of "dgate-cli context add", value name (NULL: boolean), help. */
+/* Context keys: key, option of "dgate context add", value name (NULL: boolean), help. */
 #define CONTEXTS_KEYS(X)                                                                           \
     X("url", "--url", "URL", "admin API URL")                                                      \
     X("namespace", "--default-namespace", "NAME", "default namespace")                             \

@@ -24,8 +24,7 @@ enum {
 };
 
 static const struct usage_option OPTIONS[] = {
-    [CONTEXT] = {"--context", "-C", "NAME",
-                 "context to use (see dgate-cli login and dgate-cli context)"},
+    [CONTEXT] = {"--context", "-C", "NAME", "context to use (see dgate login and dgate context)"},
     [ADMIN] = {"--admin", NULL, "URL",
                "admin API URL (default: $DGATE_ADMIN_API, then the current context, then "
                "http://localhost:9080)"},
@@ -46,7 +45,7 @@ static const struct usage_option OPTIONS[] = {
 static_assert(ARRAY_LEN(OPTIONS) == COUNT, "an option has no row");
 
 const struct usage global_options_usage = {
-    .program = "dgate-cli",
+    .program = "dgate",
     .options = OPTIONS,
     .option_count = COUNT,
 };
@@ -127,7 +126,7 @@ int global_options_next(struct global_options *g, struct arguments *a)
 
 int global_options_first(struct global_options *g, struct arguments *a, char **args)
 {
-    static const struct usage none = {.program = "dgate-cli"};
+    static const struct usage none = {.program = "dgate"};
     arguments_init(a, &none, args);
     a->common = &global_options_usage;
     a->stop_at_operand = true;

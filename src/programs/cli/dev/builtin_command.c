@@ -1,4 +1,4 @@
-/* "dgate-cli builtin": lists the built-in modules, shows their options, and copies one. */
+/* "dgate builtin": lists the built-in modules, shows their options, and copies one. */
 #include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -14,7 +14,7 @@
 #include "programs/cli/term/terminal.h"
 
 static const struct usage USAGE = {
-    .program = "dgate-cli builtin",
+    .program = "dgate builtin",
     .synopsis = "[list | show NAME | copy NAME [FOLDER]]",
     .summary = "list the built-in modules, show the options of one, or copy it to change it",
     .text = "It needs no server. copy writes NAME.ts and NAME.test.ts into FOLDER, by default the "

@@ -24,7 +24,7 @@ enum { FILE_OPTION, TEST };
 
 static const struct usage_option OPTIONS[] = {
     [FILE_OPTION] = {"--file", "-f", "FILE", "file with resources (default: dgate.yaml)"},
-    [TEST] = {"--test", NULL, NULL, "run dgate-runtime test after each save"},
+    [TEST] = {"--test", NULL, NULL, "run dgate test after each save"},
 };
 
 static const struct usage USAGE = {

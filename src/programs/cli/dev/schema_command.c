@@ -1,4 +1,4 @@
-/* "dgate-cli schema": prints the JSON Schema of configuration files. */
+/* "dgate schema": prints the JSON Schema of configuration files. */
 #include "config/file/schema/config_schema.h"
 #include "control/kube/extensions/crd_schema.h"
 #include "programs/cli/client/command.h"
@@ -6,7 +6,7 @@
 #include "programs/cli/term/diag.h"
 
 static const struct usage USAGE = {
-    .program = "dgate-cli schema",
+    .program = "dgate schema",
     .synopsis = "[Module | Policy]",
     .summary = "print the JSON Schema of configuration files, for editors",
     .text = "For editors with yaml-language-server, save it as dgate.schema.json and start your "

@@ -19,7 +19,7 @@
 enum { RESULT_MAX = 256 << 20 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli docker",
+    .program = "dgate docker",
     .synopsis = "[OPTION]...",
     .summary = "route to Docker containers by their labels",
     .text = "Watches the engine in $DOCKER_HOST, by default unix:///var/run/docker.sock, and keeps "

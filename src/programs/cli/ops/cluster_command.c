@@ -1,4 +1,4 @@
-/* "dgate-cli cluster": shows and manages cluster membership. */
+/* "dgate cluster": shows and manages cluster membership. */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -21,7 +21,7 @@ enum { PATH_MAX_BYTES = 2048, POLL_INTERVAL_US = 250 * 1000, POLLS_MAX = 240, VE
 #define SNAPSHOT_PATH "/api/v1/backup?consistency=linearizable"
 
 static const struct usage USAGE = {
-    .program = "dgate-cli cluster",
+    .program = "dgate cluster",
     .synopsis = "[ACTION]",
     .summary = "show and manage the cluster",
     .text = "status (the default) shows the nodes, the leader and which nodes are down. compare "

@@ -56,7 +56,7 @@ static json_t *get_status(struct client *c)
     if (status != NULL && json_object_get(status, "certificates") == NULL)
         diag_note("this server's version does not rotate the CA");
     else if (str_eq(json_text_member(status, "state"), STR("removed")))
-        diag_note("follow the CA rotation with \"dgate-cli cluster\" on another node");
+        diag_note("follow the CA rotation with \"dgate cluster\" on another node");
     else
         return status;
     json_decref(status);
@@ -80,7 +80,7 @@ bool cluster_rotation_wait(struct client *c)
     const bool is_complete = status != NULL && rotation_of(status) == NULL;
     cluster_rotation_print(status);
     if (rotation_of(status) != NULL)
-        diag_note("the rotation resumes by itself; \"dgate-cli cluster\" shows its progress");
+        diag_note("the rotation resumes by itself; \"dgate cluster\" shows its progress");
     json_decref(status);
     return is_complete;
 }

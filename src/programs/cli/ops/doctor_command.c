@@ -1,4 +1,4 @@
-/* "dgate-cli doctor": lists what fails, and likely mistakes. */
+/* "dgate doctor": lists what fails, and likely mistakes. */
 #include <stdio.h>
 
 #include "core/base/container.h"
@@ -19,7 +19,7 @@ static const struct usage_option OPTIONS[] = {
 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli doctor",
+    .program = "dgate doctor",
     .synopsis = "[OPTION]...",
     .summary = "list what fails now, and likely configuration mistakes",
     .text = "Finds failing routes and background jobs, shadowed routes and domains, open routes "

@@ -1,10 +1,10 @@
-/* "dgate-cli encryption": shows the state of encryption at rest. */
+/* "dgate encryption": shows the state of encryption at rest. */
 #include "programs/cli/client/api_call.h"
 #include "programs/cli/client/command.h"
 #include "programs/cli/client/print.h"
 
 static const struct usage USAGE = {
-    .program = "dgate-cli encryption",
+    .program = "dgate encryption",
     .synopsis = "[OPTION]...",
     .summary = "show the state of encryption at rest and each node's keys",
     .text = "The state is off, encrypted, or pending while a new key waits for some node.",

@@ -1,4 +1,4 @@
-/* "dgate-cli events": streams module logs and resource changes. */
+/* "dgate events": streams module logs and resource changes. */
 #include <string.h>
 
 #include "core/codec/url.h"
@@ -10,7 +10,7 @@
 enum { PATH_MAX_BYTES = 8192 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli events",
+    .program = "dgate events",
     .synopsis = "[TOPIC]...",
     .summary = "stream module logs and resource changes",
     .text = "The topics are logs (module output and errors) and changes (resource changes and "

@@ -1,4 +1,4 @@
-/* "dgate-cli failures": shows the last failures of routes, and of requests without a route. */
+/* "dgate failures": shows the last failures of routes, and of requests without a route. */
 #include <stdio.h>
 
 #include "core/base/container.h"
@@ -25,7 +25,7 @@ static const struct usage_option OPTIONS[] = {
 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli failures",
+    .program = "dgate failures",
     .synopsis = "[ROUTE] [OPTION]...",
     .summary = "show why recent requests failed",
     .text = "Each route keeps its last failures. Without ROUTE, this shows those of all routes and "
@@ -69,7 +69,7 @@ static enum exit_status report_none(struct client *c, const char *ns, const char
     if (status == EXIT_STATUS_OK)
         diag_note("no recent failures match");
     if (status == EXIT_STATUS_OK && route != NULL)
-        diag_hint("run dgate-cli failures --unmatched for requests that did not reach a route");
+        diag_hint("run dgate failures --unmatched for requests that did not reach a route");
     return status;
 }
 

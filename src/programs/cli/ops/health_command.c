@@ -1,4 +1,4 @@
-/* "dgate-cli health": checks the server's readiness. */
+/* "dgate health": checks the server's readiness. */
 #include "core/codec/json/json.h"
 #include "programs/cli/client/client.h"
 #include "programs/cli/client/command.h"
@@ -7,7 +7,7 @@
 enum { OK = 200 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli health",
+    .program = "dgate health",
     .synopsis = "[OPTION]...",
     .summary = "check whether the server is ready to serve traffic",
     .status = "0 ready, 1 not ready, 4 server unavailable",

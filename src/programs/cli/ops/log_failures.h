@@ -1,11 +1,11 @@
-/* Failures as log lines: "dgate-cli logs" shows those of a route or request among the module
+/* Failures as log lines: "dgate logs" shows those of a route or request among the module
  * logs. */
 #ifndef PROGRAMS_CLI_OPS_LOG_FAILURES_H
 #define PROGRAMS_CLI_OPS_LOG_FAILURES_H
 
 #include "programs/cli/client/client.h"
 
-/* The filters of "dgate-cli logs"; each may be NULL. */
+/* The filters of "dgate logs"; each may be NULL. */
 struct log_failures_filter {
     const char *ns;
     const char *route;

@@ -1,4 +1,4 @@
-/* "dgate-cli logs": shows module logs. */
+/* "dgate logs": shows module logs. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -33,7 +33,7 @@ static const struct usage_option OPTIONS[] = {
 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli logs",
+    .program = "dgate logs",
     .synopsis = "[MODULE]... [OPTION]...",
     .summary = "show module output and errors",
     .text = "The default is all modules. Use --namespace to filter by namespace. --output json "
@@ -115,7 +115,7 @@ static enum exit_status report_unknown_modules(const json_t *response)
     json_array_foreach(unknown, i, name)
         diag_error("module %s not found, and it has no recent logs", json_string_value(name));
     if (i > 0)
-        diag_hint("run dgate-cli module list --namespace '*' to list the modules");
+        diag_hint("run dgate module list --namespace '*' to list the modules");
     return i > 0 ? EXIT_STATUS_FAILED : EXIT_STATUS_OK;
 }
 

@@ -1,4 +1,4 @@
-/* "dgate-cli profile": records a CPU profile of the modules. */
+/* "dgate profile": records a CPU profile of the modules. */
 #include <errno.h>
 
 #include "core/base/container.h"
@@ -19,7 +19,7 @@ static const struct usage_option OPTIONS[] = {
 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli profile",
+    .program = "dgate profile",
     .synopsis = "[--seconds NUMBER] [-f FILE]",
     .summary = "find the module functions that use the most CPU time",
     .text =

@@ -1,4 +1,4 @@
-/* "dgate-cli stats": shows request statistics since the server started. */
+/* "dgate stats": shows request statistics since the server started. */
 #include "core/base/container.h"
 #include "programs/cli/client/api_call.h"
 #include "programs/cli/client/api_query.h"
@@ -22,7 +22,7 @@ static const struct usage_option OPTIONS[] = {
 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli stats",
+    .program = "dgate stats",
     .synopsis = "[KIND [NAME]] [OPTION]...",
     .summary = "show requests, errors and latency by server, namespace, service, route and module",
     .options = OPTIONS,

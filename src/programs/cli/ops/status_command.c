@@ -1,11 +1,11 @@
-/* "dgate-cli status": shows the server's status and the current user. */
+/* "dgate status": shows the server's status and the current user. */
 #include "core/codec/json/json_access.h"
 #include "programs/cli/client/api_call.h"
 #include "programs/cli/client/command.h"
 #include "programs/cli/client/print.h"
 
 static const struct usage USAGE = {
-    .program = "dgate-cli status",
+    .program = "dgate status",
     .synopsis = "[OPTION]...",
     .summary = "show the server status, your user and roles, and disabled modules",
 };

@@ -1,4 +1,4 @@
-/* "dgate-cli top": shows a live table of the busiest resources. */
+/* "dgate top": shows a live table of the busiest resources. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -21,7 +21,7 @@ static const struct usage_option OPTIONS[] = {
 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli top",
+    .program = "dgate top",
     .synopsis = "[KIND] [OPTION]...",
     .summary = "show a live view of the busiest routes, services, namespaces or modules",
     .text =

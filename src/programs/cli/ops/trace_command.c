@@ -1,4 +1,4 @@
-/* "dgate-cli trace": records and prints the next requests.
+/* "dgate trace": records and prints the next requests.
  * Starts a trace session, and polls it until it ends. Ctrl-C stops the session. */
 #include <poll.h>
 #include <stdio.h>
@@ -32,7 +32,7 @@ static const struct usage_option OPTIONS[] = {
 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli trace",
+    .program = "dgate trace",
     .synopsis = "[ROUTE] [OPTION]...",
     .summary = "record the next requests on all nodes, step by step",
     .text = "Shows the route, each policy's and module's decision, changed headers and each "
@@ -121,7 +121,7 @@ static enum exit_status record(struct watch *w, const json_t *body)
     status = follow(w, signals, is_cluster ? CLUSTER_POLL_MS : POLL_MS);
     if (status == EXIT_STATUS_OK && json_array_size(w->printed) == 0) {
         diag_error("no request matched");
-        diag_hint("run dgate-cli failures for earlier ones, and for requests without a route");
+        diag_hint("run dgate failures for earlier ones, and for requests without a route");
         status = EXIT_STATUS_FAILED;
     }
     json_decref(w->printed);

@@ -1,4 +1,4 @@
-/* "dgate-cli usage": shows what callers have used of their quotas, and resets a count. */
+/* "dgate usage": shows what callers have used of their quotas, and resets a count. */
 #include "core/base/container.h"
 #include "programs/cli/client/api_call.h"
 #include "programs/cli/client/api_query.h"
@@ -22,7 +22,7 @@ static const struct usage_option OPTIONS[] = {
 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli usage",
+    .program = "dgate usage",
     .synopsis = "[OPTION]...",
     .summary = "show the usage of quotas by caller and day, or reset a count",
     .text = "Without --from, the report begins with the month of --to. Days are in UTC. Without "

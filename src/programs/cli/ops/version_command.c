@@ -1,11 +1,11 @@
-/* "dgate-cli version": prints the client and server versions. */
+/* "dgate version": prints the client and server versions. */
 #include "core/base/version.h"
 #include "programs/cli/client/api_call.h"
 #include "programs/cli/client/command.h"
 #include "programs/cli/client/print.h"
 
 static const struct usage USAGE = {
-    .program = "dgate-cli version",
+    .program = "dgate version",
     .synopsis = "[OPTION]...",
     .summary = "print the client and server versions",
 };

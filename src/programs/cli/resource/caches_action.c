@@ -1,4 +1,4 @@
-/* "dgate-cli namespace caches": shows the responses that modules have stored with the Cache API. */
+/* "dgate namespace caches": shows the responses that modules have stored with the Cache API. */
 #include "core/codec/json/json_access.h"
 #include "programs/cli/client/action.h"
 #include "programs/cli/client/api_call.h"

@@ -1,4 +1,4 @@
-/* "dgate-cli KIND create": creates or replaces a resource. */
+/* "dgate KIND create": creates or replaces a resource. */
 #include "core/codec/json/json_access.h"
 #include "programs/cli/client/action.h"
 #include "programs/cli/client/api_call.h"

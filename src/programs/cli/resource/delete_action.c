@@ -1,4 +1,4 @@
-/* "dgate-cli KIND delete": deletes a resource. */
+/* "dgate KIND delete": deletes a resource. */
 #include "programs/cli/client/action.h"
 #include "programs/cli/client/api_call.h"
 #include "programs/cli/client/resource_path.h"

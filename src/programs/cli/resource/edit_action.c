@@ -1,4 +1,4 @@
-/* "dgate-cli KIND edit": edits a resource in a text editor.
+/* "dgate KIND edit": edits a resource in a text editor.
  * Opens the stored resource as YAML, and sends the edits back with If-Match. After an error the
  * user can edit again; otherwise the temporary file is kept. */
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* "dgate-cli service endpoints": shows a service's current endpoints and its discovery error. */
+/* "dgate service endpoints": shows a service's current endpoints and its discovery error. */
 #include "core/codec/json/json_access.h"
 #include "programs/cli/client/action.h"
 #include "programs/cli/client/api_call.h"

@@ -1,4 +1,4 @@
-/* "dgate-cli route explain": shows which route would serve a request, and why. */
+/* "dgate route explain": shows which route would serve a request, and why. */
 #include "core/base/container.h"
 #include "core/codec/http/http_head.h"
 #include "core/codec/json/json_access.h"
@@ -23,7 +23,7 @@ static const struct usage_option OPTIONS[] = {
 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli route explain",
+    .program = "dgate route explain",
     .synopsis = "URL [OPTION]...",
     .summary = SUMMARY,
     .text = "The server runs its router on the stored routes, and sends no request. The URL's host "
@@ -180,7 +180,7 @@ static const struct command command = {
     .usage = &USAGE,
     .on_option = read_option,
     .max_operands = 1,
-    .missing_operand = "missing URL; usage: dgate-cli route explain URL [OPTION]...",
+    .missing_operand = "missing URL; usage: dgate route explain URL [OPTION]...",
     .needs_client = true,
     .run = explain,
 };

@@ -289,7 +289,7 @@ enum exit_status field_values_check(json_t *object, enum model_kind kind)
     enum exit_status status = EXIT_STATUS_OK;
     if (missing.len > 0) {
         status = diag_usage("missing required keys: %s", buf_cstr(&missing));
-        diag_hint("run dgate-cli %s create --help for details", model_kind_name(kind));
+        diag_hint("run dgate %s create --help for details", model_kind_name(kind));
     }
     buf_finish(&missing);
     return ok ? status : EXIT_STATUS_USAGE;

@@ -1,4 +1,4 @@
-/* "dgate-cli KIND get": prints a resource. */
+/* "dgate KIND get": prints a resource. */
 #include "programs/cli/client/action.h"
 #include "programs/cli/client/api_call.h"
 #include "programs/cli/client/print.h"

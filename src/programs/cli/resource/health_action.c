@@ -1,4 +1,4 @@
-/* "dgate-cli service health": shows the endpoints of services, and why they are down. */
+/* "dgate service health": shows the endpoints of services, and why they are down. */
 #include <stdio.h>
 
 #include "core/base/container.h"
@@ -17,7 +17,7 @@
 enum { TEXT_SIZE = 1024 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli service health",
+    .program = "dgate service health",
     .synopsis = "[NAME] [OPTION]...",
     .summary = SUMMARY,
     .text = "Without NAME, it shows all services. An endpoint is down if its active health checks "

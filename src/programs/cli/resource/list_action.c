@@ -1,4 +1,4 @@
-/* "dgate-cli KIND list": lists the resources of a kind. */
+/* "dgate KIND list": lists the resources of a kind. */
 #include "core/codec/json/json_access.h"
 #include "programs/cli/client/action.h"
 #include "programs/cli/client/api_call.h"

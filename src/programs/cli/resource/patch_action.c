@@ -1,4 +1,4 @@
-/* "dgate-cli KIND patch": updates fields of a resource. */
+/* "dgate KIND patch": updates fields of a resource. */
 #include "config/model/fields/fields.h"
 #include "core/codec/json/json.h"
 #include "programs/cli/client/action.h"

@@ -1,4 +1,4 @@
-/* "dgate-cli module promote": promotes a canary version. */
+/* "dgate module promote": promotes a canary version. */
 #include "core/codec/json/json_access.h"
 #include "programs/cli/client/action.h"
 #include "programs/cli/client/api_call.h"

@@ -1,4 +1,4 @@
-/* "dgate-cli route purge" and "namespace purge": purge cached responses. */
+/* "dgate route purge" and "namespace purge": purge cached responses. */
 #include "programs/cli/client/action.h"
 #include "programs/cli/client/api_call.h"
 #include "programs/cli/client/resource_path.h"

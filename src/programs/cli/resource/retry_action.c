@@ -1,4 +1,4 @@
-/* "dgate-cli domain retry": repeats a failed ACME order now. */
+/* "dgate domain retry": repeats a failed ACME order now. */
 #include "programs/cli/client/action.h"
 #include "programs/cli/client/api_call.h"
 #include "programs/cli/client/resource_path.h"
@@ -15,7 +15,7 @@ static enum exit_status run(struct action_call *call)
     if (status != EXIT_STATUS_OK)
         return status;
     resource_path_label(&ref, label);
-    diag_note("%s: the order starts now; dgate-cli doctor reports it until it succeeds", label);
+    diag_note("%s: the order starts now; dgate doctor reports it until it succeeds", label);
     client_response_finish(&response);
     return EXIT_STATUS_OK;
 }

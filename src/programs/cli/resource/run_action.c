@@ -1,4 +1,4 @@
-/* "dgate-cli module run": calls a module's scheduled() now. */
+/* "dgate module run": calls a module's scheduled() now. */
 #include <time.h>
 
 #include "core/codec/json/json_access.h"

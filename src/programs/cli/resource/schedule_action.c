@@ -1,4 +1,4 @@
-/* "dgate-cli module schedule": shows a module's last and next run. */
+/* "dgate module schedule": shows a module's last and next run. */
 #include "programs/cli/client/action.h"
 #include "programs/cli/client/api_call.h"
 #include "programs/cli/client/print.h"

@@ -1,4 +1,4 @@
-/* Status action: dgate-cli listener status. */
+/* Status action: dgate listener status. */
 #include "programs/cli/client/action.h"
 #include "programs/cli/client/api_call.h"
 #include "programs/cli/client/print.h"

@@ -2,7 +2,6 @@
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 #include "core/base/buf.h"
@@ -23,9 +22,7 @@ __attribute__((format(printf, 3, 0))) static void print_message(const char *pref
     const char *on = style != TERMINAL_PLAIN ? terminal_style(STDERR_FILENO, style) : "";
     const char *off = style != TERMINAL_PLAIN ? terminal_style(STDERR_FILENO, TERMINAL_PLAIN) : "";
     const bool fits = buf_vaddf(&text, fmt, args) && term_escape_add(&shown, buf_str(&text));
-    char *line = program_name_replace(buf_cstr(&shown));
-    (void)fprintf(stderr, "%s%s%s%s%s\n", on, prefix, off, line, fits ? "" : "…");
-    free(line);
+    (void)fprintf(stderr, "%s%s%s%s%s\n", on, prefix, off, buf_cstr(&shown), fits ? "" : "…");
     buf_finish(&text);
     buf_finish(&shown);
 }

@@ -7,7 +7,7 @@
 /* Prints a status line: "route default/users created". */
 void diag_note(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
-/* Prints an error, prefixed with "dgate-cli: ". */
+/* Prints an error, prefixed with the program's name. */
 void diag_error(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
 /* Prints an indented hint below an error. */

@@ -78,8 +78,8 @@ static bool is_selected(const struct target *t, const struct template *file)
 
 static bool print_file_error(const struct target *t, const char *name)
 {
-    (void)fprintf(stderr, "dgate-runtime init: %s%s%s: %s\n", t->folder, name[0] != '\0' ? "/" : "",
-                  name, strerror(errno));
+    (void)fprintf(stderr, "dgate init: %s%s%s: %s\n", t->folder, name[0] != '\0' ? "/" : "", name,
+                  strerror(errno));
     return false;
 }
 

@@ -1,4 +1,4 @@
-/* "dgate-runtime init" command. */
+/* "dgate init" command. */
 #ifndef PROGRAMS_RUNTIME_COMMANDS_INIT_COMMAND_H
 #define PROGRAMS_RUNTIME_COMMANDS_INIT_COMMAND_H
 

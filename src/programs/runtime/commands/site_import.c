@@ -201,7 +201,7 @@ int site_import_run(char **args)
         return ARGUMENTS_USAGE;
     }
     struct import im = {0};
-    const char *program = program_name_is_front() ? PROGRAM_NAME_FRONT : "dgate-cli";
+    const char *program = program_name_get();
     json_t *input = input_request(&im, args[0], args[1]);
     json_t *result = input != NULL ? translate(&im, input) : NULL;
     const char *error = result != NULL ? json_get_string(result, "error") : im.error.msg;

@@ -178,7 +178,7 @@ static int print_summary(const struct counts *c)
     (void)printf("1..%u\n# tests %u\n# pass %u\n# fail %u\n# skip %u\n# todo %u\n", c->number,
                  c->number, c->passed, c->failed, c->skipped, c->todo);
     if (c->number == 0)
-        (void)fprintf(stderr, "dgate-runtime test: no tests were found\n");
+        (void)fprintf(stderr, "dgate test: no tests were found\n");
     return c->number > 0 && c->failed == 0 ? ARGUMENTS_OK : ARGUMENTS_FAILED;
 }
 
@@ -189,7 +189,7 @@ static bool check_timeout(const struct test_run *t)
     if (t->timeout_ms <= (uint64_t)max)
         return true;
     (void)fprintf(stderr,
-                  "dgate-runtime test: --timeout is %llu, but module calls time out after %lld ms "
+                  "dgate test: --timeout is %llu, but module calls time out after %lld ms "
                   "(limits.module_wall_ms)\n",
                   (unsigned long long)t->timeout_ms, (long long)max);
     return false;
@@ -235,7 +235,7 @@ static int find_files(struct test_run *t, const struct arguments *a)
         rc = source_files_add(&t->files, a->operands.v[i], true, &e);
     if (rc == ERR_OK)
         return run_all(t);
-    (void)fprintf(stderr, "dgate-runtime test: %s\n", e.msg);
+    (void)fprintf(stderr, "dgate test: %s\n", e.msg);
     return ARGUMENTS_FAILED;
 }
 

@@ -1,4 +1,4 @@
-/* "dgate-runtime test" command. */
+/* "dgate test" command. */
 #ifndef PROGRAMS_RUNTIME_COMMANDS_TEST_COMMAND_H
 #define PROGRAMS_RUNTIME_COMMANDS_TEST_COMMAND_H
 

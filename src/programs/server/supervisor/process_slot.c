@@ -162,7 +162,7 @@ static void reset_counts(const struct process_slot_process *p)
     node_inboxes_close(node_segment_inboxes(node), p->slot);
 }
 
-/* Records a worker's death for `dgate-cli doctor`. */
+/* Records a worker's death for `dgate doctor`. */
 static void record_death(const struct process_slot_process *p, int64_t status, int signum)
 {
     struct node_segment *node = p->owner->shared->node;

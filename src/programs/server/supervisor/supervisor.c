@@ -262,9 +262,9 @@ static void describe_readiness(void *user, char text[READINESS_TEXT_SIZE])
              sv->reconfigure.upgraded_from == NULL)
         why = "no worker serves";
     else if (atomic_load(&sv->scoreboard->control_ready) == SCOREBOARD_EXCLUDED)
-        why = "this node is not part of its cluster: dgate-cli cluster says why";
+        why = "this node is not part of its cluster: dgate cluster says why";
     else if (atomic_load(&sv->scoreboard->control_ready) == SCOREBOARD_STALLED)
-        why = "this node cannot apply its cluster's changes: dgate-cli cluster says why";
+        why = "this node cannot apply its cluster's changes: dgate cluster says why";
     const int n = snprintf(text, READINESS_TEXT_SIZE, why != NULL ? "not ready: " : "ready: ");
     if (why != NULL)
         (void)snprintf(text + n, (size_t)(READINESS_TEXT_SIZE - n), "%s", why);

@@ -119,7 +119,7 @@ static void script_retired(void *user, struct str ns)
     catalog_relink_namespace(w->catalog, ns);
 }
 
-/* Records the reset for "dgate-cli doctor". */
+/* Records the reset for "dgate doctor". */
 static void script_over_heap(void *user, struct str ns, size_t bytes)
 {
     struct worker *w = user;

@@ -1,4 +1,4 @@
-/* "dgate-cli import": converts another gateway's file or an OpenAPI document, offline. */
+/* "dgate import": converts another gateway's file or an OpenAPI document, offline. */
 #include <dirent.h>
 #include <string.h>
 
@@ -77,7 +77,7 @@ static const struct usage_option OPTIONS[] = {
 };
 
 static const struct usage USAGE = {
-    .program = "dgate-cli import",
+    .program = "dgate import",
     .synopsis = "[OPTION]... [nginx|caddy|traefik] FILE",
     .summary = "convert an OpenAPI, Kong, nginx, Caddy or Traefik file",
     .text = "Reads OpenAPI 3.0 and 3.1, and Kong's declarative formats 1.1 to 3.0, in YAML or "
@@ -226,8 +226,8 @@ static enum exit_status import(const struct global_options *g, const struct requ
     const bool is_caddy = str_ends(str_of(r->path), STR("Caddyfile"));
     if ((value == NULL || json_is_string(value)) &&
         (is_caddy || str_ends(str_of(r->path), STR(".conf"))))
-        diag_note("for a web server's file, run: dgate-cli import %s %s",
-                  is_caddy ? "caddy" : "nginx", r->path);
+        diag_note("for a web server's file, run: dgate import %s %s", is_caddy ? "caddy" : "nginx",
+                  r->path);
     if (value == NULL)
         return diag_usage("%s", e.msg);
     enum exit_status status = EXIT_STATUS_OK;
@@ -346,6 +346,6 @@ const struct command import_command = {
     .checks_after_help = true,
     .max_operands = COMMAND_ANY_OPERANDS,
     .check = check,
-    .missing_operand = "missing file; usage: dgate-cli import [nginx|caddy|traefik] FILE",
+    .missing_operand = "missing file; usage: dgate import [nginx|caddy|traefik] FILE",
     .run = run,
 };

@@ -1,4 +1,4 @@
-/* Ingress report: "dgate-cli import" for Kubernetes manifests. It lists what their Ingresses would
+/* Ingress report: "dgate import" for Kubernetes manifests. It lists what their Ingresses would
  * lose on DGate. Nothing needs converting, because the controller reads Ingresses as they are. */
 #ifndef PROGRAMS_CLI_IMPORT_INGRESS_INGRESS_REPORT_H
 #define PROGRAMS_CLI_IMPORT_INGRESS_INGRESS_REPORT_H

@@ -269,7 +269,7 @@ static void add_password(const struct account *a, const json_t *credential)
         kong_placeholder_is_hash(password)) {
         import_report_unsupported(
             a->callers->report, a->where,
-            "the password is missing or hashed by Kong; recreate it with dgate-cli "
+            "the password is missing or hashed by Kong; recreate it with dgate "
             "credential " KONG_CONSUMERS_COLLECTION " --user %s",
             user != NULL ? user : "NAME");
     } else if (password_hash_validate_password(password, &e) != ERR_OK) {

@@ -65,7 +65,7 @@ static bool warn(struct check *c, const struct guard_gaps_finding *f)
     if (c->warnings < WARNINGS_MAX)
         model_problems_add(warnings, path, "%s: %s: %s", label, f->field, f->text);
     else if (c->warnings == WARNINGS_MAX)
-        model_problems_add(warnings, "", "there are more guard gaps; see dgate-cli doctor");
+        model_problems_add(warnings, "", "there are more guard gaps; see dgate doctor");
     return ++c->warnings <= WARNINGS_MAX;
 }
 

@@ -265,7 +265,7 @@ static void test_plain_password_warning(void **state)
     (void)state;
     expect_warning("admin: {auth_method: basic, basic_auth: {users: [{username: a, password: b}]}}",
                    "admin.basic_auth.users[0].password: is in plain text: replace it with the "
-                   "output of dgate-cli hash-password");
+                   "output of dgate hash-password");
     expect_warning("admin: {auth_method: basic, basic_auth: {users: [{username: a, password: "
                    "$y$j9T$cut}]}}",
                    "users[0].password: looks like a hash but is malformed");
