@@ -73,8 +73,8 @@ static const char *const OTHER_NODE_MODULES[] = {
     "worker_threads",
 };
 
-static const char *const SCRATCH_FILES[] = {"out.js",      "out.js.map", "out.css",
-                                            "out.css.map", "meta.json",  "log"};
+static const char *const SCRATCH_FILES[] = {"out.js", "out.js.map", "out.css", "out.css.map",
+                                            "meta.json"};
 
 /* --- the entry's imports --- */
 
@@ -319,18 +319,6 @@ static bool keep_node_modules(json_t *args, struct str log)
 
 /* --- running --- */
 
-static enum err_code run_once(const struct bundle_job *j, const json_t *args, struct buf *log,
-                              struct err *e)
-{
-    char *path = project_join(j->scratch, "log");
-    const enum err_code rc = esbuild_run(j->folder, args, path, e);
-    free(path);
-    buf_clear(log);
-    if (rc == ERR_INVALID && !bundle_output_read(j, "log", log))
-        buf_clear(log);
-    return rc;
-}
-
 static void report_failure(const struct bundle_job *j, struct str log, const struct err *e)
 {
     const size_t before = j->problems->n;
@@ -352,9 +340,9 @@ static bool run(const struct bundle_job *j, enum need need)
     size_t inputs = 0;
     json_t *args = make_args(j);
     buf_init(&log, LOG_MAX);
-    enum err_code rc = run_once(j, args, &log, &e);
+    enum err_code rc = esbuild_run(j->folder, args, &log, &e);
     if (rc == ERR_INVALID && keep_node_modules(args, buf_str(&log)))
-        rc = run_once(j, args, &log, &e);
+        rc = esbuild_run(j->folder, args, &log, &e);
     j->result->lacks_esbuild = rc == ERR_NOT_FOUND && need == NEEDS_FILES;
     if (rc != ERR_OK && !j->result->lacks_esbuild)
         report_failure(j, buf_str(&log), &e);

@@ -1,16 +1,12 @@
 #include "config/bundle/esbuild.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/utsname.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include "config/bundle/project.h"
+#include "core/base/child_run.h"
 #include "core/base/mem.h"
 
 static char *find_package(const char *folder, const char *name)
@@ -42,51 +38,31 @@ static char *find_own(const char *folder)
     return path;
 }
 
-/* Returns an errno value. The child gets the signals that "dgate-cli dev" blocks. */
-static int spawn(pid_t *pid, char *const argv[], const char *folder, const char *log)
-{
-    posix_spawn_file_actions_t files;
-    posix_spawnattr_t attributes;
-    sigset_t none;
-    (void)sigemptyset(&none);
-    (void)posix_spawnattr_init(&attributes);
-    (void)posix_spawnattr_setsigmask(&attributes, &none);
-    (void)posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
-    (void)posix_spawn_file_actions_init(&files);
-    (void)posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-    (void)posix_spawn_file_actions_addopen(&files, STDERR_FILENO, log, O_WRONLY | O_CREAT | O_TRUNC,
-                                           0600);
-    (void)posix_spawn_file_actions_adddup2(&files, STDERR_FILENO, STDOUT_FILENO);
-    (void)posix_spawn_file_actions_addchdir_np(&files, folder);
-    const int error = posix_spawnp(pid, argv[0], &files, &attributes, argv, environ);
-    (void)posix_spawn_file_actions_destroy(&files);
-    (void)posix_spawnattr_destroy(&attributes);
-    return error;
-}
-
-enum err_code esbuild_run(const char *folder, const json_t *args, const char *log, struct err *e)
+enum err_code esbuild_run(const char *folder, const json_t *args, struct buf *log, struct err *e)
 {
     const size_t count = json_array_size(args);
-    char **argv = mem_calloc(count + 2, sizeof(*argv));
+    const char **argv = mem_calloc(count + 2, sizeof(*argv));
     char *own = find_own(folder);
-    argv[0] = own != NULL ? own : mem_strdup("esbuild");
+    argv[0] = own != NULL ? own : "esbuild";
     for (size_t i = 0; i < count; i++)
-        argv[i + 1] = mem_strdup(json_string_value(json_array_get(args, i)));
-    pid_t pid = 0;
-    int status = 0;
+        argv[i + 1] = json_string_value(json_array_get(args, i));
+    struct child_run run = {.args = argv,
+                            .dir = folder,
+                            .output = log,
+                            .errors = log,
+                            .has_no_input = true,
+                            .unblocks_signals = true}; /* "dgate-cli dev" blocks some */
     enum err_code rc = ERR_OK;
-    const int error = spawn(&pid, argv, folder, log);
-    while (error == 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-    }
+    buf_clear(log);
+    const int error = child_run(&run);
     /* A folder of PATH that the user may not search turns ENOENT into EACCES. */
     if (error == ENOENT || (error == EACCES && own == NULL))
         rc = err_set(e, ERR_NOT_FOUND, "esbuild is not installed");
     else if (error != 0)
         rc = err_set(e, ERR_IO, "cannot run %s: %s", argv[0], strerror(error));
-    else if (status != 0)
+    else if (run.status != 0)
         rc = err_set(e, ERR_INVALID, "%s failed", argv[0]);
-    for (size_t i = 0; i <= count; i++)
-        free(argv[i]);
+    free(own);
     free(argv);
     return rc;
 }

@@ -4,12 +4,12 @@
 
 #include <jansson.h>
 
+#include "core/base/buf.h"
 #include "core/base/err.h"
-#include "core/base/str.h"
 
-/* Runs esbuild in folder with args, an array of strings, and waits for it. Its messages go to the
- * file log. Returns NOT_FOUND if there is no esbuild, and INVALID if it failed. */
-enum err_code esbuild_run(const char *folder, const json_t *args, const char *log, struct err *e)
+/* Runs esbuild in folder with args, an array of strings, and waits for it. Its messages replace
+ * the content of log. Returns NOT_FOUND if there is no esbuild, and INVALID if it failed. */
+enum err_code esbuild_run(const char *folder, const json_t *args, struct buf *log, struct err *e)
     __attribute__((warn_unused_result));
 
 /* An error in esbuild's log. The strings point into the log. */

@@ -1,4 +1,5 @@
 /* dgate-cli: command-line client for the admin API. As "dgate", it has more commands. */
+#include <signal.h>
 #include <stdio.h>
 
 #include "config/file/load/wrangler_projects.h"
@@ -12,6 +13,7 @@
 int main(int argc, char **argv)
 {
     (void)argc;
+    (void)signal(SIGCHLD, SIG_DFL); /* the caller may have ignored it */
     program_name_init(argv[0]);
     terminal_init();
     json_text_init();

@@ -1,17 +1,9 @@
 #include "programs/runtime/caddy_adapt.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <spawn.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-#include "core/base/file.h"
-#include "core/base/mem.h"
+#include "core/base/child_run.h"
 #include "core/codec/text_encoding.h"
 
 #define ADVICE                                                                                     \
@@ -26,70 +18,37 @@ static bool is_json(struct buf *text)
     return p[0] == '{' && p[1 + strspn(p + 1, " \t\r\n")] == '"';
 }
 
-/* Returns an errno value. */
-static int spawn(pid_t *pid, const char *path, int output, int messages)
+/* Prints Caddy's messages, except those on progress and formatting. */
+static void relay(struct str rest)
 {
-    posix_spawn_file_actions_t files;
-    char *config = mem_strdup(path);
-    char *const args[] = {(char[]){"caddy"},
-                          (char[]){"adapt"},
-                          (char[]){"--adapter=caddyfile"},
-                          (char[]){"--config"},
-                          config,
-                          NULL};
-    (void)posix_spawn_file_actions_init(&files);
-    (void)posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
-    if (messages >= 0)
-        (void)posix_spawn_file_actions_adddup2(&files, messages, STDERR_FILENO);
-    const int error = posix_spawnp(pid, args[0], &files, NULL, args, environ);
-    (void)posix_spawn_file_actions_destroy(&files);
-    free(config);
-    return error;
-}
-
-/* Prints Caddy's messages, except those on progress and formatting. Closes the descriptor. */
-static void relay(int messages)
-{
-    FILE *file = lseek(messages, 0, SEEK_SET) == 0 ? fdopen(messages, "r") : NULL;
-    char *line = NULL;
-    size_t size = 0;
-    if (file == NULL) {
-        (void)close(messages);
-        return;
+    while (rest.len > 0) {
+        const struct str line = str_slice(rest, 0, str_index(rest, '\n', 0));
+        rest = str_skip(rest, line.len + (line.len < rest.len));
+        if (!str_contains(line, STR("input is not formatted")) &&
+            !str_contains(line, STR("\"level\":\"info\"")))
+            (void)fprintf(stderr, "%.*s\n", (int)line.len, line.p);
     }
-    while (getline(&line, &size, file) > 0) {
-        if (strstr(line, "input is not formatted") == NULL &&
-            strstr(line, "\"level\":\"info\"") == NULL)
-            (void)fputs(line, stderr);
-    }
-    free(line);
-    (void)fclose(file);
 }
 
 enum err_code caddy_adapt(const char *path, struct buf *text, struct err *e)
 {
-    int ends[2];
-    pid_t pid = 0;
-    int status = 0;
+    struct buf messages;
+    const char *const args[] = {"caddy", "adapt", "--adapter=caddyfile", "--config", path, NULL};
+    struct child_run run = {.args = args, .output = text, .errors = &messages};
     if (is_json(text))
         return ERR_OK;
     if (strcmp(path, "-") == 0 || str_ends(str_of(path), STR(".json")))
         return err_set(e, ERR_INVALID, "%s: expected Caddy's JSON, in UTF-8. " ADVICE, path);
-    if (pipe2(ends, O_CLOEXEC) != 0)
-        return err_set(e, ERR_IO, "cannot run caddy: %s", strerror(errno));
-    const int messages = memfd_create("caddy", MFD_CLOEXEC);
-    const int error = spawn(&pid, path, ends[1], messages);
-    (void)close(ends[1]);
+    buf_init(&messages, text->max);
     buf_clear(text);
-    const enum err_code rc = file_read_fd(ends[0], text, e);
-    (void)close(ends[0]);
-    while (error == 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-    }
-    if (messages >= 0)
-        relay(messages);
+    const int error = child_run(&run);
+    relay(buf_str(&messages));
+    buf_finish(&messages);
     if (error != 0)
         return err_set(e, ERR_NOT_FOUND, "cannot run caddy: %s. " ADVICE, strerror(error));
-    if (rc == ERR_OK && status != 0)
+    if (run.status != 0)
         return err_set(e, ERR_INVALID, "%s: caddy adapt failed. " ADVICE, path);
-    return rc;
+    if (run.is_truncated)
+        return err_set(e, ERR_TOO_LARGE, "caddy adapt wrote more than %zu bytes", text->max);
+    return ERR_OK;
 }

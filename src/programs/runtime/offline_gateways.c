@@ -1,15 +1,13 @@
 #include "programs/runtime/offline_gateways.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "config/file/json_file.h"
+#include "core/base/child_run.h"
 #include "core/base/container.h"
 #include "core/base/mem.h"
 #include "core/base/time_units.h"
@@ -22,7 +20,7 @@
 #include "programs/runtime/server_mode.h"
 #include "proxy/simulation/test_traffic.h"
 
-enum { GATEWAYS_MAX = 32, ADDRESS_SIZE = 108 };
+enum { GATEWAYS_MAX = 32, ADDRESS_SIZE = 108, OUTPUT_MAX = 1 << 30 };
 
 /* A connection from the control process or the worker. */
 struct link {
@@ -167,7 +165,6 @@ static enum err_code find_program(const char *name, char path[RUNTIME_PROGRAM_PA
 static json_t *load(const struct offline_gateways *all, const char *file, struct err *e)
 {
     char program[RUNTIME_PROGRAM_PATH_SIZE];
-    char option[] = "--load";
     char path[PATH_MAX];
     if (find_program("dgate-cli", program, e) != ERR_OK)
         return NULL;
@@ -177,21 +174,24 @@ static json_t *load(const struct offline_gateways *all, const char *file, struct
         (void)err_set(e, ERR_INVALID, "the path of the configuration is too long");
         return NULL;
     }
-    const int output = json_file_create(NULL);
-    const int errors = json_file_create(NULL);
-    posix_spawn_file_actions_t actions;
-    pid_t pid = 0;
-    (void)posix_spawn_file_actions_init(&actions);
-    (void)posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
-    (void)posix_spawn_file_actions_adddup2(&actions, errors, STDERR_FILENO);
-    if (posix_spawn(&pid, program, &actions, NULL, (char *[]){program, option, path, NULL},
-                    environ) == 0)
-        (void)TEMP_FAILURE_RETRY(waitpid(pid, NULL, 0));
-    (void)posix_spawn_file_actions_destroy(&actions);
-    json_t *result = json_pack("{s:o*, s:o*}", "config", json_file_read(output), "error",
-                               json_file_read_text(errors));
-    (void)close(output);
-    (void)close(errors);
+    struct buf output;
+    struct buf errors;
+    buf_init(&output, OUTPUT_MAX);
+    buf_init(&errors, OUTPUT_MAX);
+    const int error =
+        child_run(&(struct child_run){.program = program,
+                                      .args = (const char *[]){program, "--load", path, NULL},
+                                      .output = &output,
+                                      .errors = &errors});
+    json_t *result = NULL;
+    if (error != 0) {
+        (void)err_set(e, ERR_IO, "cannot run %s: %s", program, strerror(error));
+    } else {
+        result = json_pack("{s:o*, s:o*}", "config", json_text_parse(buf_str(&output), NULL),
+                           "error", json_text_string(buf_str(&errors)));
+    }
+    buf_finish(&output);
+    buf_finish(&errors);
     return result;
 }
 

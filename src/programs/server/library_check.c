@@ -1,14 +1,11 @@
 #include "programs/server/library_check.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
-#include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "core/base/child_run.h"
 #include "process/launch.h"
 #include "script/jsc/jsc_library.h"
 #include "script/vm/self_test.h"
@@ -35,47 +32,32 @@ int library_check_main(void)
     return EXIT_FAILURE;
 }
 
-/* Returns 0 or an errno value. The output includes the errors of the dynamic loader. */
-static int run_process(int output, int *status)
-{
-    char *const args[] = {(char[]){"dgate-server"}, (char[]){LIBRARY_CHECK_OPTION}, NULL};
-    posix_spawn_file_actions_t files;
-    pid_t pid = 0;
-    (void)posix_spawn_file_actions_init(&files);
-    (void)posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
-    (void)posix_spawn_file_actions_adddup2(&files, output, STDERR_FILENO);
-    int error = posix_spawn(&pid, LAUNCH_PROGRAM, &files, NULL, args, environ);
-    (void)posix_spawn_file_actions_destroy(&files);
-    while (error == 0 && waitpid(pid, status, 0) < 0)
-        error = errno != EINTR ? errno : 0;
-    return error;
-}
-
 bool library_check_run(struct err *e)
 {
     const uint64_t file = jsc_library_file_id();
     if (file == accepted)
         return true;
-    char text[ERR_MESSAGE_MAX] = "";
-    int status = 0;
-    const int output = memfd_create("dgate-self-test", MFD_CLOEXEC);
-    const int error = output >= 0 ? run_process(output, &status) : errno;
-    if (output >= 0) {
-        (void)!pread(output, text, sizeof(text) - 1, 0);
-        (void)close(output);
-    }
+    struct buf text; /* includes the errors of the dynamic loader */
+    buf_init(&text, ERR_MESSAGE_MAX);
+    struct child_run run = {.program = LAUNCH_PROGRAM,
+                            .args = (const char *[]){"dgate-server", LIBRARY_CHECK_OPTION, NULL},
+                            .output = &text,
+                            .errors = &text};
+    const int error = child_run(&run);
     if (error != 0) {
         (void)err_set(e, ERR_IO, "cannot test the JavaScriptCore library: %s", strerror(error));
-    } else if (WIFSIGNALED(status)) {
+    } else if (WIFSIGNALED(run.status)) {
         (void)err_set(e, ERR_INTERNAL,
                       "the JavaScriptCore library crashes or hangs in its self-test (signal %d)",
-                      WTERMSIG(status));
-    } else if (status != 0) {
-        (void)err_set(e, ERR_INTERNAL, "%.*s", (int)strcspn(text, "\n"), text);
+                      WTERMSIG(run.status));
+    } else if (run.status != 0) {
+        (void)err_set(e, ERR_INTERNAL, "%.*s", (int)str_index(buf_str(&text), '\n', 0),
+                      buf_str(&text).p);
     } else {
         accepted = file;
     }
-    return error == 0 && status == 0;
+    buf_finish(&text);
+    return error == 0 && run.status == 0;
 }
 
 void library_check_accept_installed(void)

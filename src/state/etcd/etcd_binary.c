@@ -1,18 +1,12 @@
 #include "state/etcd/etcd_binary.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
-#include <poll.h>
-#include <signal.h>
-#include <spawn.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include "core/base/buf.h"
+#include "core/base/child_run.h"
 #include "core/base/container.h"
 #include "core/base/mem.h"
 
@@ -45,43 +39,20 @@ static char *search(const char *name)
     return found;
 }
 
-/* Reads until end of file or a timeout. */
-static void read_all(int fd, char *text, size_t size)
+static enum err_code ask_version(const char *path, struct buf *text, struct err *e)
 {
-    size_t len = 0;
-    struct pollfd p = {.fd = fd, .events = POLLIN};
-    while (len + 1 < size && poll(&p, 1, TIMEOUT_MS) > 0) {
-        const ssize_t n = read(fd, text + len, size - 1 - len);
-        if (n <= 0)
-            break;
-        len += (size_t)n;
-    }
-    text[len] = '\0';
-}
-
-static enum err_code run(const char *path, char *text, size_t size, struct err *e)
-{
-    int ends[2];
-    char name[] = "etcd";
-    char option[] = "--version";
-    char *const args[] = {name, option, NULL};
-    posix_spawn_file_actions_t files;
-    pid_t pid = 0;
-    if (pipe2(ends, O_CLOEXEC) != 0)
-        return err_set(e, err_from_errno(errno), "cannot create a pipe: %s", strerror(errno));
-    (void)posix_spawn_file_actions_init(&files);
-    (void)posix_spawn_file_actions_adddup2(&files, ends[1], STDOUT_FILENO);
-    (void)posix_spawn_file_actions_addopen(&files, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
-    const int rc = posix_spawn(&pid, path, &files, NULL, args, etcd_binary_environment());
-    (void)posix_spawn_file_actions_destroy(&files);
-    (void)close(ends[1]);
-    if (rc == 0) {
-        read_all(ends[0], text, size);
-        (void)kill(pid, SIGKILL); /* its output has been read */
-        (void)waitpid(pid, NULL, 0);
-    }
-    (void)close(ends[0]);
-    return rc == 0 ? ERR_OK : err_set(e, ERR_INVALID, "cannot start %s: %s", path, strerror(rc));
+    struct buf dropped = {0};
+    const int error =
+        child_run(&(struct child_run){.program = path,
+                                      .args = (const char *[]){"etcd", "--version", NULL},
+                                      .env = etcd_binary_environment(),
+                                      .output = text,
+                                      .errors = &dropped,
+                                      .timeout_ms = TIMEOUT_MS});
+    buf_finish(&dropped);
+    if (error != 0 && error != ECHILD) /* only the output counts */
+        return err_set(e, ERR_INVALID, "cannot start %s: %s", path, strerror(error));
+    return ERR_OK;
 }
 
 bool etcd_binary_parse_version(const char *text, struct etcd_binary *p)
@@ -105,7 +76,7 @@ char *etcd_binary_locate(const char *path)
 enum err_code etcd_binary_find(const char *path, struct etcd_binary *ret, struct err *e)
 {
     static const char begin[] = "etcd Version: ";
-    char text[OUTPUT_MAX] = "";
+    struct buf text;
     struct etcd_binary p = {.path = etcd_binary_locate(path)};
     if (p.path == NULL) {
         return err_set(
@@ -113,14 +84,16 @@ enum err_code etcd_binary_find(const char *path, struct etcd_binary *ret, struct
             "a cluster needs etcd, which is not in PATH: install it (see \"Install etcd\" "
             "in the manual), or set its path in cluster.etcd");
     }
-    enum err_code code = run(p.path, text, sizeof(text), e);
-    const char *version = strstr(text, begin);
+    buf_init(&text, OUTPUT_MAX);
+    enum err_code code = ask_version(p.path, &text, e);
+    const char *version = strstr(buf_cstr(&text), begin);
     if (code == ERR_OK &&
         (version == NULL || !etcd_binary_parse_version(version + sizeof(begin) - 1, &p)))
         code = err_set(e, ERR_INVALID, "%s does not report an etcd version", p.path);
     if (code == ERR_OK && (p.major != MAJOR || p.minor < MINOR_MIN))
         code = err_set(e, ERR_INVALID, "%s is etcd %u.%u.%u, but 3.5.26 or a later 3.x is required",
                        p.path, p.major, p.minor, p.patch);
+    buf_finish(&text);
     if (code == ERR_OK)
         *ret = p;
     else

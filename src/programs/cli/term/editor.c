@@ -9,6 +9,8 @@
 #include <unistd.h>
 
 #include "config/file/file_text.h"
+#include "core/base/child_run.h"
+#include "core/base/mem.h"
 #include "programs/cli/term/diag.h"
 
 #define SUFFIX ".yaml"
@@ -60,19 +62,12 @@ static bool write_file(const char *path, struct str text)
  * argument, so the shell does not parse it. */
 static int edit(const char *command, const char *path)
 {
-    struct buf script;
-    int status = 0;
-    buf_init(&script, PATH_MAX_BYTES);
-    const bool ok = buf_addf(&script, "%s \"$1\"", command);
-    const pid_t child = ok ? fork() : -1;
-    if (child == 0) {
-        (void)execl("/bin/sh", "sh", "-c", buf_cstr(&script), "sh", path, (char *)NULL);
-        _exit(NOT_FOUND);
-    }
-    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)
-        continue;
-    buf_finish(&script);
-    return child > 0 && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+    char *script = mem_printf("%s \"$1\"", command);
+    struct child_run run = {.program = "/bin/sh",
+                            .args = (const char *[]){"sh", "-c", script, "sh", path, NULL}};
+    const int error = child_run(&run);
+    free(script);
+    return error == 0 && WIFEXITED(run.status) ? WEXITSTATUS(run.status) : -1;
 }
 
 enum exit_status editor_run(const struct editor *e, struct buf *text)

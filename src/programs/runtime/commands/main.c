@@ -92,6 +92,7 @@ static int run(const struct command *c, char **args)
 int main(int argc, char **argv)
 {
     (void)signal(SIGPIPE, SIG_IGN);
+    (void)signal(SIGCHLD, SIG_DFL); /* the caller may have ignored it */
     json_text_init();
     program_name_init(argv[0]);
     if (argc < 2)
