@@ -1,17 +1,15 @@
 #include "control/acme/acme_ari.h"
 
 #include <jansson.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
 #include "control/acme/acme_client.h"
 #include "core/base/buf.h"
 #include "core/base/mem.h"
-#include "core/base/time_units.h"
+#include "core/base/now.h"
 #include "core/codec/json/json.h"
 
-enum { URL_MAX = 4096, TIME_MAX_BYTES = 63 };
+enum { URL_MAX = 4096 };
 
 struct acme_ari {
     struct acme_ari_options options;
@@ -19,24 +17,6 @@ struct acme_ari {
     struct buf id;
     struct buf url;
 };
-
-bool acme_ari_parse_time(struct str text, int64_t *ms)
-{
-    char copy[TIME_MAX_BYTES + 1];
-    struct tm tm = {0};
-    if (text.len > TIME_MAX_BYTES)
-        return false;
-    (void)snprintf(copy, sizeof(copy), "%.*s", STR_ARG(text));
-    const char *rest = strptime(copy, "%Y-%m-%dT%H:%M:%S", &tm);
-    if (rest != NULL && *rest == '.')
-        rest += 1 + strspn(rest + 1, "0123456789");
-    rest = rest != NULL ? strptime(rest, "%z", &tm) : NULL;
-    if (rest == NULL || *rest != '\0')
-        return false;
-    const int64_t offset_s = tm.tm_gmtoff;
-    *ms = (timegm(&tm) - offset_s) * MS_PER_S;
-    return true;
-}
 
 static void end(struct acme_ari *r, const struct acme_ari_result *result)
 {
@@ -52,8 +32,8 @@ static void on_info(void *user, const struct acme_response *response)
     struct err e = {0};
     if (response->error == NULL) {
         result.has_window =
-            acme_ari_parse_time(json_text_member(window, "start"), &result.begins_ms) &&
-            acme_ari_parse_time(json_text_member(window, "end"), &result.ends_ms) &&
+            now_parse_rfc3339(json_text_member(window, "start"), 0, &result.begins_ms) &&
+            now_parse_rfc3339(json_text_member(window, "end"), 0, &result.ends_ms) &&
             result.begins_ms < result.ends_ms;
         if (!result.has_window) {
             (void)err_set(&e, ERR_INVALID, "invalid suggestedWindow (RFC 9773)");

@@ -37,7 +37,4 @@ struct acme_ari *acme_ari_fetch(const struct acme_ari_options *options);
 /* May be called from done. r may be NULL. */
 void acme_ari_destroy(struct acme_ari *r);
 
-/* Parses an RFC 3339 time into Unix milliseconds. */
-bool acme_ari_parse_time(struct str text, int64_t *ms) __attribute__((warn_unused_result));
-
 #endif

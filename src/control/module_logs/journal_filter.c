@@ -1,14 +1,11 @@
 #include "control/module_logs/journal_filter.h"
 
 #include <stdlib.h>
-#include <time.h>
 
 #include "config/routing/regexp.h"
 #include "core/base/now.h"
 #include "core/base/time_units.h"
 #include "core/base/vec.h"
-
-enum { TIME_SIZE = 40 };
 
 void journal_filter_finish(struct journal_filter *f)
 {
@@ -22,29 +19,10 @@ void journal_filter_finish(struct journal_filter *f)
     *f = (struct journal_filter){0};
 }
 
-/* Parses RFC 3339, ignoring fractional seconds. */
-static bool parse_timestamp(struct str text, int64_t *ret_ms)
-{
-    char copy[TIME_SIZE];
-    struct tm t = {0};
-    if (text.len >= sizeof(copy))
-        return false;
-    (void)snprintf(copy, sizeof(copy), "%.*s", STR_ARG(text));
-    const char *rest = strptime(copy, "%Y-%m-%dT%H:%M:%S", &t);
-    if (rest != NULL && *rest == '.')
-        rest += 1 + strspn(rest + 1, "0123456789");
-    struct tm zone = {0};
-    rest = rest != NULL ? strptime(rest, "%z", &zone) : NULL;
-    if (rest == NULL || *rest != '\0')
-        return false;
-    *ret_ms = ((int64_t)timegm(&t) - zone.tm_gmtoff) * MS_PER_S;
-    return true;
-}
-
 enum err_code journal_filter_since(struct journal_filter *f, struct str text, struct err *e)
 {
     int64_t ns = 0;
-    if (parse_timestamp(text, &f->since_ms))
+    if (now_parse_rfc3339(text, 0, &f->since_ms))
         return ERR_OK;
     if (!model_duration_parse(text, &ns) || ns < 0) {
         return err_set(

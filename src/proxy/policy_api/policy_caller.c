@@ -2,9 +2,9 @@
 
 #include <assert.h>
 
-#include "config/model/fields/expiry.h"
 #include "config/model/routes/rate.h"
 #include "core/base/mem.h"
+#include "core/base/now.h"
 #include "core/codec/json/json_access.h"
 #include "core/codec/json/json_scan.h"
 #include "core/codec/json/json_view.h"
@@ -92,7 +92,8 @@ static int64_t expiry_of(const struct json_view *data)
     if (is_absent_or_null(expires))
         return INT64_MAX;
     const bool is_time =
-        expires.len <= sizeof(space) && expiry_read_time(json_view_string(expires, space), &ms);
+        expires.len <= sizeof(space) &&
+        now_parse_rfc3339(json_view_string(expires, space), NOW_PARSE_DATE | NOW_PARSE_STORED, &ms);
     return is_time ? ms : 0;
 }
 

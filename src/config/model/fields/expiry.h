@@ -9,9 +9,6 @@
 /* Parses text into Unix milliseconds. Durations count from now_ms. */
 bool expiry_read(struct str text, int64_t now_ms, int64_t *ret) __attribute__((warn_unused_result));
 
-/* The same, but accepts only a time or a date. */
-bool expiry_read_time(struct str text, int64_t *ret) __attribute__((warn_unused_result));
-
 /* Validates the syntax. */
 enum err_code expiry_check(struct str text, struct err *e);
 

@@ -1,11 +1,11 @@
 /* Any error rejects the whole document: with a misspelled "expires", its key would never expire. */
 #include "control/kube/extensions/credential_document.h"
 
-#include "config/model/fields/expiry.h"
 #include "config/model/routes/rate.h"
 #include "control/kube/kube_json.h"
 #include "control/kube/kube_name.h"
 #include "core/base/container.h"
+#include "core/base/now.h"
 #include "core/codec/json/json_path.h"
 #include "core/codec/yaml/yaml.h"
 #include "core/credentials/credential.h"
@@ -46,7 +46,7 @@ static bool is_group_list(json_t *value)
 static bool is_time(json_t *value)
 {
     int64_t ms = 0;
-    return expiry_read_time(json_text_str(value), &ms);
+    return now_parse_rfc3339(json_text_str(value), NOW_PARSE_DATE, &ms);
 }
 
 static bool is_rate(json_t *value)

@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "config/model/operations/field_lines.h"
@@ -46,10 +45,10 @@ static bool add_age(struct buf *line, const char *time)
         int64_t s;
         const char *name;
     } units[] = {{86400, "days"}, {3600, "h"}, {60, "min"}, {1, "s"}};
-    struct tm t = {0};
-    if (strptime(time, "%Y-%m-%dT%H:%M:%S", &t) == NULL)
+    int64_t ms = 0;
+    if (!now_parse_rfc3339(str_of(time), 0, &ms))
         return true;
-    const int64_t age = now_wall_ms() / MS_PER_S - (int64_t)timegm(&t);
+    const int64_t age = (now_wall_ms() - ms) / MS_PER_S;
     size_t i = 0;
     while (i + 1 < ARRAY_LEN(units) && age < 2 * units[i].s)
         i++;

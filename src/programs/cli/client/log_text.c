@@ -2,6 +2,8 @@
 
 #include <time.h>
 
+#include "core/base/now.h"
+#include "core/base/time_units.h"
 #include "core/codec/json/json_access.h"
 #include "programs/cli/term/term_escape.h"
 
@@ -9,16 +11,14 @@ enum { CLOCK_SIZE = 32 };
 
 bool log_text_add_time(struct buf *b, struct str text)
 {
-    struct tm utc = {0};
+    int64_t ms = 0;
     struct tm local = {0};
     struct tm today = {0};
-    char copy[CLOCK_SIZE];
     char clock[CLOCK_SIZE];
     const time_t now = time(NULL);
-    (void)snprintf(copy, sizeof(copy), "%.*s", STR_ARG(text));
-    if (strptime(copy, "%Y-%m-%dT%H:%M:%S", &utc) == NULL)
+    if (!now_parse_rfc3339(text, 0, &ms))
         return buf_add(b, text);
-    const time_t then = timegm(&utc);
+    const time_t then = ms / MS_PER_S;
     if (localtime_r(&then, &local) == NULL || localtime_r(&now, &today) == NULL)
         return buf_add(b, text);
     const bool is_today = local.tm_yday == today.tm_yday && local.tm_year == today.tm_year;

@@ -101,7 +101,7 @@ static void test_since(void **state)
         int64_t ms;
     } times[] = {
         {"1970-01-01T00:00:10Z", 10000},
-        {"1970-01-01T00:00:10.999Z", 10000},
+        {"1970-01-01T00:00:10.999Z", 10999},
         {"1970-01-01T02:00:10+02:00", 10000},
         {"2026-12-23T01:07:22Z", 1797988042000},
     };
@@ -114,13 +114,9 @@ static void test_since(void **state)
     const int64_t now = now_wall_ms();
     assert_int_equal(journal_filter_since(&f, STR("1h"), &e), ERR_OK);
     assert_true(f.since_ms >= now - 3600000 && f.since_ms < now - 3500000);
-    static const char *const invalid[] = {"",
-                                          "yesterday",
-                                          "2026-12-23",
-                                          "2026-12-23T01:07:22",
-                                          "2026-12-23T01:07:22Zx",
-                                          "-10m",
-                                          "2026-12-23T01:07:22.000000000000000000000000Z"};
+    static const char *const invalid[] = {
+        "",     "yesterday",           "2026-12-23", "2026-12-23T01:07:22", "2026-12-23T01:07:22Zx",
+        "-10m", "2026-02-30T01:07:22Z"};
     for (size_t i = 0; i < sizeof(invalid) / sizeof(invalid[0]); i++)
         assert_int_equal(journal_filter_since(&f, str_of(invalid[i]), &e), ERR_INVALID);
 }

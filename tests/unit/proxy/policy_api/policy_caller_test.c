@@ -33,6 +33,9 @@ static void test_caller_from_document(void **state)
         {"{\"data\":{\"expires\":\"1970-01-02\"}}",
          "{\"id\":\"user:ada\",\"by\":\"basic\",\"name\":\"ada\",\"groups\":[],"
          "\"claims\":{\"expires\":\"1970-01-02\"}}"},
+        {"{\"data\":{\"expires\":\"1970-02-30\"}}", /* stored, so it counts as March 2 */
+         "{\"id\":\"user:ada\",\"by\":\"basic\",\"name\":\"ada\",\"groups\":[],"
+         "\"claims\":{\"expires\":\"1970-02-30\"}}"},
         {"{\"data\":{\"expires\":null}}",
          "{\"id\":\"user:ada\",\"by\":\"basic\",\"name\":\"ada\",\"groups\":[],"
          "\"claims\":{\"expires\":null}}"},
