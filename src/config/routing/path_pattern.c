@@ -11,6 +11,7 @@
 #include "core/base/mem.h"
 #include "core/base/vec.h"
 #include "core/codec/char_class.h"
+#include "core/codec/url.h"
 
 enum {
     ESCAPE_SIZE = 3, /* length of a percent-encoded octet */
@@ -63,19 +64,10 @@ static size_t literal_len(const struct parser *ps)
     return ps->p->literals_len - ps->literal;
 }
 
-static void add_escape(struct parser *ps, unsigned char octet)
+static void add_encoded(struct parser *ps, char c, const struct url_class *class)
 {
-    static const char digits[] = "0123456789ABCDEF";
     char *to = ps->p->literals + ps->p->literals_len;
-    to[0] = '%';
-    to[1] = digits[octet >> 4];
-    to[2] = digits[octet & 15];
-    ps->p->literals_len += ESCAPE_SIZE;
-}
-
-static void add_byte(struct parser *ps, char c)
-{
-    ps->p->literals[ps->p->literals_len++] = c;
+    ps->p->literals_len += (size_t)(url_encode_to(to, (struct str){&c, 1}, class) - to);
 }
 
 static enum err_code read_escape(struct parser *ps)
@@ -89,10 +81,7 @@ static enum err_code read_escape(struct parser *ps)
     if (octet == '\0' || octet == '\\')
         return err_set(ps->e, ERR_INVALID, "%%%02X at offset %zu is not allowed in a path", octet,
                        ps->at);
-    if (char_class_is((char)octet, CHAR_CLASS_UNRESERVED))
-        add_byte(ps, (char)octet);
-    else
-        add_escape(ps, octet);
+    add_encoded(ps, (char)octet, &URL_CLASS_UNRESERVED);
     ps->at += ESCAPE_SIZE;
     return ERR_OK;
 }
@@ -109,10 +98,7 @@ static enum err_code read_literal(struct parser *ps)
                        ps->at);
     if ((unsigned char)c < 0x20 || c == 0x7f)
         return err_set(ps->e, ERR_INVALID, "there is a control character at offset %zu", ps->at);
-    if (char_class_is(c, CHAR_CLASS_PATH))
-        add_byte(ps, c);
-    else
-        add_escape(ps, (unsigned char)c);
+    add_encoded(ps, c, &URL_CLASS_PATH);
     ps->at++;
     return ERR_OK;
 }

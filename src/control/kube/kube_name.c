@@ -5,6 +5,7 @@
 #include "core/base/hash.h"
 #include "core/base/utf8.h"
 #include "core/codec/json/json_path.h"
+#include "core/codec/url.h"
 
 enum { OBJECT_NAME_MAX = 253, HASH_SUFFIX_SIZE = 17, TEXT_MAX = 1024 * 1024 };
 
@@ -88,7 +89,7 @@ const char *kube_name_path(struct kube_run *t, const char *path, bool is_prefix)
             (void)!buf_addf(&b, "{literal%zu:\\Q%.*s\\E}", i, (int)more + 1, rest.p + i);
             i += more;
         } else if (c == '{' || c == '}') {
-            (void)!buf_addf(&b, "%%%02X", (unsigned)c);
+            (void)!url_encode(&b, (struct str){&c, 1});
         } else {
             (void)!buf_add(&b, (struct str){&c, 1});
         }

@@ -403,7 +403,8 @@ static inline bool is_kept(char c, const struct url_class *class)
 {
     const unsigned char octet = (unsigned char)c;
     const bool is_in = class->char_class != 0 ? char_class_is(c, class->char_class)
-                                              : octet >= class->first && octet <= class->last;
+                                              : (unsigned)(octet - class->first) <=
+                                                    (unsigned)(class->last - class->first);
     return is_in && !class->except[octet];
 }
 
@@ -423,6 +424,7 @@ char *url_encode_to(char *to, struct str s, const struct url_class *class)
 bool url_encode_as(struct buf *b, struct str s, const struct url_class *class)
 {
     size_t size = s.len;
+#pragma GCC unroll 4
     for (size_t i = 0; i < s.len; i++)
         if (!is_kept(s.p[i], class))
             size += 2;

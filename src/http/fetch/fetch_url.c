@@ -46,15 +46,11 @@ static char *put(char *to, struct str s)
 
 static char *put_encoded(char *to, struct str s)
 {
-    static const char digits[] = "0123456789ABCDEF";
     for (size_t i = 0; i < s.len; i++) {
-        if (!needs_encoding(s, i)) {
+        if (needs_encoding(s, i))
+            to = url_encode_to(to, str_slice(s, i, i + 1), &URL_CLASS_UNRESERVED);
+        else
             *to++ = s.p[i];
-            continue;
-        }
-        *to++ = '%';
-        *to++ = digits[(unsigned char)s.p[i] >> 4];
-        *to++ = digits[(unsigned char)s.p[i] & 15];
     }
     return to;
 }

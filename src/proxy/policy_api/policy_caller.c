@@ -8,6 +8,7 @@
 #include "core/codec/json/json_access.h"
 #include "core/codec/json/json_scan.h"
 #include "core/codec/json/json_view.h"
+#include "core/codec/url.h"
 
 enum { TEXT_MAX = 64 * 1024, CLAIMS_MAX = 64 * 1024 * 1024, EXPIRY_MAX = 256 };
 
@@ -229,10 +230,9 @@ struct policy_caller *policy_caller_from_forward_auth(json_t *claims, struct str
 /* Copies a part of an ID and the "#" that ends it. Percent-encoding keeps the parts apart. */
 static void copy_id_part(char **at, struct str part)
 {
-    for (size_t i = 0; i < part.len; i++) {
-        const struct str c = str_slice(part, i, i + 1);
-        (void)str_copy_to(at, c.p[0] == '#' ? STR("%23") : c.p[0] == '%' ? STR("%25") : c);
-    }
+    static const struct url_class plain = {.last = UINT8_MAX,
+                                           .except = {['#'] = true, ['%'] = true}};
+    *at = url_encode_to(*at, part, &plain);
     *(*at)++ = '#';
 }
 
@@ -322,17 +322,16 @@ struct str policy_caller_claim(const struct policy_caller *c, struct str name, s
     return is_absent_or_null(value) ? (struct str){0} : text_of(value, a);
 }
 
+/* Encodes a space at either end too, because a list's reader would trim it. */
 static bool add_group(struct buf *b, struct str group)
 {
-    bool fits = b->len == 0 || buf_add(b, STR(","));
-    for (size_t i = 0; fits && i < group.len; i++) {
-        const unsigned char c = (unsigned char)group.p[i];
-        const bool is_trimmed = c == ' ' && (i == 0 || i + 1 == group.len);
-        fits = c == ',' || c == '%' || c < ' ' || c == 0x7f || is_trimmed
-                   ? buf_addf(b, "%%%02X", c)
-                   : buf_add(b, str_slice(group, i, i + 1));
-    }
-    return fits;
+    static const struct url_class plain = {
+        .first = ' ', .last = UINT8_MAX, .except = {[','] = true, ['%'] = true, [0x7f] = true}};
+    const size_t from = group.len > 0 && group.p[0] == ' ' ? 1 : 0;
+    const size_t to = group.len > from && group.p[group.len - 1] == ' ' ? group.len - 1 : group.len;
+    return (b->len == 0 || buf_add(b, STR(","))) && (from == 0 || buf_add(b, STR("%20"))) &&
+           url_encode_as(b, str_slice(group, from, to), &plain) &&
+           (to == group.len || buf_add(b, STR("%20")));
 }
 
 struct str policy_caller_groups(const struct policy_caller *c, struct arena *a)

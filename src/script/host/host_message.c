@@ -88,15 +88,8 @@ static JSValueRef url(JSContextRef ctx, const struct script_exchange *x)
 /* Encodes only the bytes that a request line cannot have. */
 static bool add_target_part(struct buf *b, struct str s)
 {
-    static const char digits[] = "0123456789ABCDEF";
-    bool ok = true;
-    for (size_t i = 0; ok && i < s.len; i++) {
-        const unsigned char c = (unsigned char)s.p[i];
-        const char escape[] = {'%', digits[c >> 4], digits[c & 15]};
-        const bool is_plain = c > ' ' && c < 0x7F && c != '#';
-        ok = buf_add(b, is_plain ? str_slice(s, i, i + 1) : (struct str){escape, sizeof(escape)});
-    }
-    return ok;
+    static const struct url_class plain = {.first = '!', .last = '~', .except = {['#'] = true}};
+    return url_encode_as(b, s, &plain);
 }
 
 /* Returns the path and query as they are forwarded, before stripPath and rewrites. */

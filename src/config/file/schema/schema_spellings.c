@@ -7,6 +7,7 @@
 
 #include "core/base/container.h"
 #include "core/codec/json/json_access.h"
+#include "core/codec/url.h"
 
 enum { PATTERN_MAX = 1024, POINTER_MAX = 4096 };
 
@@ -54,7 +55,7 @@ static json_t *pointer_to(const struct place *at, const char *keyword, const cha
         if (*p == '~' || *p == '/')
             (void)!buf_add(&b, *p == '~' ? STR("~0") : STR("~1"));
         else if (strchr("^[]", *p) != NULL)
-            (void)!buf_addf(&b, "%%%02X", (unsigned)*p);
+            (void)!url_encode(&b, (struct str){p, 1});
         else
             (void)!buf_addf(&b, "%c", *p);
     }

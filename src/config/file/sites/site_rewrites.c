@@ -11,6 +11,7 @@
 #include "config/routing/path_sets.h"
 #include "core/base/buf.h"
 #include "core/codec/json/json_access.h"
+#include "core/codec/url.h"
 #include "core/codec/url_path.h"
 
 /* How one path reaches one target. The texts are borrowed. */
@@ -38,7 +39,7 @@ static bool add_quoted(struct buf *b, struct str text)
     bool fits = true;
     for (size_t i = 0; fits && i < text.len; i++) {
         const unsigned char c = (unsigned char)text.p[i];
-        fits = c <= ' ' || c > '~' ? buf_addf(b, "%%%02X", c)
+        fits = c <= ' ' || c > '~' ? url_encode(b, str_slice(text, i, i + 1))
                                    : buf_addf(b, isalnum(c) || c == '/' ? "%c" : "\\%c", c);
     }
     return fits;

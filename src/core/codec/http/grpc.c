@@ -2,6 +2,7 @@
 
 #include "core/base/container.h"
 #include "core/codec/base64.h"
+#include "core/codec/url.h"
 
 enum { GROUP = 4, DIGITS_MAX = 8, TRAILERS_MAX = 65536 };
 
@@ -83,14 +84,8 @@ unsigned grpc_status_from_http(uint16_t http)
 
 bool grpc_message_write(struct buf *out, struct str text)
 {
-    for (size_t i = 0; i < text.len; i++) {
-        const char c = text.p[i];
-        const bool plain = c >= ' ' && c <= '~' && c != '%';
-        if (!(plain ? buf_add(out, str_slice(text, i, i + 1))
-                    : buf_addf(out, "%%%02X", (unsigned)(unsigned char)c)))
-            return false;
-    }
-    return true;
+    static const struct url_class plain = {.first = ' ', .last = '~', .except = {['%'] = true}};
+    return url_encode_as(out, text, &plain);
 }
 
 bool grpc_trailers_write(struct buf *out, const struct http_headers *trailers)

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "core/codec/char_class.h"
 #include "core/codec/json/json_access.h"
 #include "core/codec/text_encoding.h"
 #include "core/codec/url.h"
@@ -22,15 +23,11 @@ enum { PATH_MAX_BYTES = 4096, NAME_SIZE = 32, TEXT_MAX = 256 * 1024 * 1024 };
  * file name, so they are encoded too, unless dots is true. A leading dot is always encoded. */
 static bool add_name(struct buf *path, struct str name, bool dots)
 {
-    struct buf encoded;
-    buf_init(&encoded, PATH_MAX_BYTES);
-    bool ok = url_encode(&encoded, name);
-    const struct str text = buf_str(&encoded);
-    for (size_t i = 0; ok && i < text.len; i++)
-        ok = text.p[i] == '.' && (i == 0 || !dots) ? buf_add(path, STR("%2E"))
-                                                   : buf_add(path, str_slice(text, i, i + 1));
-    buf_finish(&encoded);
-    return ok;
+    static const struct url_class no_dots = {.char_class = CHAR_CLASS_UNRESERVED,
+                                             .except = {['.'] = true}};
+    const size_t n = dots && name.len > 0 ? 1 : name.len;
+    return url_encode_as(path, str_slice(name, 0, n), &no_dots) &&
+           url_encode(path, str_skip(name, n));
 }
 
 /* Replaces the end of the last path component by a hash if it is too long for a file name. */

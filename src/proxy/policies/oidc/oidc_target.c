@@ -7,6 +7,7 @@
 
 #include "core/codec/base64.h"
 #include "core/codec/http/cookie.h"
+#include "core/codec/url.h"
 
 enum {
     SHORT_MAX = 2000,
@@ -26,18 +27,15 @@ struct range {
  * are. */
 static struct str encode(struct str prefix, struct str target, struct arena *a)
 {
+    static const struct url_class in_path = {.first = '!', .last = '~', .except = {['\\'] = true}};
+    static const struct url_class in_query = {.first = '!', .last = '~'};
     const size_t query = str_index(target, '?', 0);
     struct str text = {0};
     struct buf b;
     buf_init(&b, LONG_MAX_BYTES);
-    bool fits = buf_add(&b, prefix);
-    for (size_t i = 0; fits && i < target.len; i++) {
-        const unsigned char c = (unsigned char)target.p[i];
-        fits = c <= ' ' || c >= 0x7f || (c == '\\' && i < query)
-                   ? buf_addf(&b, "%%%02X", c)
-                   : buf_add(&b, str_slice(target, i, i + 1));
-    }
-    fits = fits && arena_copy(a, buf_str(&b), &text);
+    const bool fits =
+        buf_add(&b, prefix) && url_encode_as(&b, str_slice(target, 0, query), &in_path) &&
+        url_encode_as(&b, str_skip(target, query), &in_query) && arena_copy(a, buf_str(&b), &text);
     buf_finish(&b);
     return fits && oidc_config_is_local_target(text) ? text : STR("/");
 }

@@ -121,16 +121,8 @@ static bool make_target(const struct redirect_config *c, const struct proxy_requ
 /* Percent-encodes the octets beyond ASCII, which a URL cannot contain. */
 static bool add_ascii(struct buf *b, struct str text)
 {
-    size_t from = 0;
-    for (size_t i = 0; i < text.len; i++) {
-        const unsigned octet = (unsigned char)text.p[i];
-        if (octet <= INT8_MAX)
-            continue;
-        if (!buf_add(b, str_slice(text, from, i)) || !buf_addf(b, "%%%02X", octet))
-            return false;
-        from = i + 1;
-    }
-    return buf_add(b, str_skip(text, from));
+    static const struct url_class ascii = {.last = INT8_MAX};
+    return url_encode_as(b, text, &ascii);
 }
 
 /* origin is NULL for a relative location. Adds query, before a fragment, unless the target has one.

@@ -2,7 +2,7 @@
  * the request's URL was mapped to a name. */
 #include "proxy/policies/static/static_guard.h"
 
-#include "core/codec/char_class.h"
+#include "core/codec/url.h"
 #include "core/codec/url_path.h"
 #include "proxy/policies/static/static_config.h"
 #include "proxy/policies/static/static_path.h"
@@ -31,23 +31,11 @@ static void drop_common_tail(struct str *a, struct str *b)
 /* Writes "/" and the name as a normalized path in its plain form. */
 static bool encode(struct arena *a, struct str name, struct str *ret)
 {
-    static const char digits[] = "0123456789ABCDEF";
     char *out = arena_alloc_uninit(a, 1 + ESCAPE_LEN * name.len);
-    size_t n = 0;
     if (out == NULL)
         return false;
-    out[n++] = '/';
-    for (size_t i = 0; i < name.len; i++) {
-        const unsigned char c = (unsigned char)name.p[i];
-        if (char_class_is(name.p[i], CHAR_CLASS_PATH)) {
-            out[n++] = name.p[i];
-            continue;
-        }
-        out[n++] = '%';
-        out[n++] = digits[c >> 4];
-        out[n++] = digits[c & 15];
-    }
-    *ret = (struct str){out, n};
+    out[0] = '/';
+    *ret = (struct str){out, (size_t)(url_encode_to(out + 1, name, &URL_CLASS_PATH) - out)};
     return true;
 }
 

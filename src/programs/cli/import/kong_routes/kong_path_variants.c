@@ -3,6 +3,7 @@
 #include "config/routing/regexp.h"
 #include "core/base/buf.h"
 #include "core/codec/json/json.h"
+#include "core/codec/url.h"
 
 /* Past these limits the patterns for repeated slashes are fewer and wider. */
 enum { NARROW_CLAIMS_MAX = 300, NARROW_SEGMENTS_MAX = 8 };
@@ -79,7 +80,7 @@ static bool add_encoded(struct buf *out, struct kong_regex_pool *pool, struct st
     bool ok = r != NULL;
     for (const char *c = "\t\n\r \"<>[]^`{|}"; ok && *c != '\0'; c++) {
         if (regexp_match(r->rex, (struct str){c, 1}) != REGEXP_NO_MATCH)
-            ok = buf_addf(out, "|%%%02X", (unsigned)*c);
+            ok = buf_add(out, STR("|")) && url_encode(out, (struct str){c, 1});
     }
     bool has_any = str_eq(class, STR(".")) || str_starts(class, STR("[^"));
     for (size_t i = 0; i < class.len; i++) {

@@ -95,7 +95,7 @@ static bool add_literal(struct buf *pattern, struct str *rest)
         rest->len > 0 && (isalnum((unsigned char)rest->p[0]) || rest->p[0] == '_');
     if (c == ':' && precedes_name && str_ends(buf_str(pattern), STR("/")))
         return buf_addf(pattern, "{literal.%zu:\\:{1}}", pattern->len);
-    return c == '{' || c == '}' ? buf_addf(pattern, "%%%02X", (unsigned)c)
+    return c == '{' || c == '}' ? url_encode(pattern, (struct str){&c, 1})
                                 : buf_addf(pattern, "%c", c);
 }
 
