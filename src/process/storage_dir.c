@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "config/file/load/top_level.h"
+#include "core/base/file.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/base/now.h"
@@ -54,9 +55,8 @@ static bool was_locked(const char *dir)
 {
     char path[PATH_MAX];
     struct stat st;
-    (void)snprintf(path, sizeof(path), "%s/lock", dir);
-    return lstat(dir, &st) == 0 && S_ISDIR(st.st_mode) && lstat(path, &st) == 0 &&
-           S_ISREG(st.st_mode) && st.st_size > 0;
+    return file_join(path, dir, "lock") && lstat(dir, &st) == 0 && S_ISDIR(st.st_mode) &&
+           lstat(path, &st) == 0 && S_ISREG(st.st_mode) && st.st_size > 0;
 }
 
 /* Removes temporary directories left by killed servers: their lock is free. */
@@ -70,10 +70,9 @@ static void remove_stale_directories(const char *root)
            NULL) { /* NOLINT(concurrency-mt-unsafe): one thread, own stream */
         if (!str_starts(str_of(entry->d_name), str_of(TEMPORARY_PREFIX)))
             continue;
-        char path[512];
-        int n = snprintf(path, sizeof(path), "%s/%s", root, entry->d_name);
+        char path[PATH_MAX];
         int fd = -1;
-        if (n < 0 || (size_t)n >= sizeof(path) || !was_locked(path) ||
+        if (!file_join(path, root, entry->d_name) || !was_locked(path) ||
             store_lock(path, &fd, NULL) != ERR_OK)
             continue;
         remove_flat_directory(path);
@@ -88,8 +87,7 @@ static const char *const VIEW_ROOTS[] = {"/run/lock", "/dev/shm", NULL};
 void storage_dir_log_dgate1(const char *dir)
 {
     char path[PATH_MAX];
-    const int len = snprintf(path, sizeof(path), "%s/dgate.db", dir);
-    if (len < 0 || (size_t)len >= sizeof(path) || access(path, F_OK) != 0)
+    if (!file_join(path, dir, "dgate.db") || access(path, F_OK) != 0)
         return;
     log_warn("state",
              "%s holds DGate 1 data, which this version cannot read: start DGate 1 with it and "
@@ -98,17 +96,12 @@ void storage_dir_log_dgate1(const char *dir)
              path);
 }
 
-static bool data_path(const char *dir, char out[PATH_MAX])
-{
-    return snprintf(out, PATH_MAX, "%s/data.mdb", dir) < PATH_MAX;
-}
-
 /* An inaccessible data file counts as existing. An empty one does only if it held a state. */
 static bool has_data(const char *dir)
 {
     char data[PATH_MAX];
     struct stat st;
-    if (!data_path(dir, data))
+    if (!file_join(data, dir, "data.mdb"))
         return false;
     if (stat(data, &st) != 0)
         return errno != ENOENT;
@@ -142,9 +135,9 @@ static bool move_aside(const char *dir, const struct err *damage)
     char aside[PATH_MAX];
     char from[PATH_MAX];
     char to[PATH_MAX];
-    if (storage_dir_create_quarantine(dir, aside, NULL) != ERR_OK || !data_path(dir, from) ||
-        !data_path(aside, to) || !store_marker_write(dir, STORE_MARKER_RELOADING) ||
-        rename(from, to) != 0)
+    if (storage_dir_create_quarantine(dir, aside, NULL) != ERR_OK ||
+        !file_join(from, dir, "data.mdb") || !file_join(to, aside, "data.mdb") ||
+        !store_marker_write(dir, STORE_MARKER_RELOADING) || rename(from, to) != 0)
         return false;
     const char *remedy = strstr(damage->msg, ". Restore");
     log_error(

@@ -10,6 +10,7 @@
 #include "config/model/fields/scalar.h"
 #include "config/model/suggestion.h"
 #include "core/base/container.h"
+#include "core/base/file.h"
 #include "core/base/hmap.h"
 #include "core/base/mem.h"
 #include "core/base/utf8.h"
@@ -21,7 +22,6 @@ enum {
     LIST_PATH_BYTES = 64,
     ENTRY_PATH_BYTES = 128,
     PATH_BYTES = 256,
-    FILE_PATH_BYTES = 4096,
     KEY_BYTES = 4096,
     SHOWN_MAX = 80
 };
@@ -88,19 +88,11 @@ static void check_duplicate(struct loader *d, const struct model_resource *resou
     hmap_add(&d->seen, &m->node, (struct str){m->key, len});
 }
 
-static bool resolve(const char *dir, const char *name, char file[FILE_PATH_BYTES])
-{
-    const bool absolute = name[0] == '/' || *dir == '\0';
-    const int n = absolute ? snprintf(file, FILE_PATH_BYTES, "%s", name)
-                           : snprintf(file, FILE_PATH_BYTES, "%s/%s", dir, name);
-    return n >= 0 && n < FILE_PATH_BYTES;
-}
-
 /* Returns the contents of a referenced file, or NULL after reporting a problem. */
 static json_t *read_source(struct loader *d, const char *name, const char *path)
 {
-    char file[FILE_PATH_BYTES];
-    if (!resolve(d->dir, name, file)) {
+    char file[PATH_MAX];
+    if (!file_resolve(file, d->dir, name)) {
         report_problem(d->r, path, "is too long for a path");
         return NULL;
     }
@@ -324,11 +316,11 @@ static json_t *files_of(enum model_kind kind, const json_t *entry, const char *d
 {
     json_t *files = json_object();
     for (size_t i = 0; i < ARRAY_LEN(sources); i++) {
-        char file[FILE_PATH_BYTES];
+        char file[PATH_MAX];
         if (sources[i].kind != kind)
             continue;
         const char *name = json_string_value(fields_member(entry, sources[i].name));
-        if (name != NULL && resolve(dir, name, file))
+        if (name != NULL && file_resolve(file, dir, name))
             json_put_str(files, sources[i].target, str_of(file));
     }
     return files;

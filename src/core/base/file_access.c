@@ -10,6 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/base/file.h"
+
 static enum err_code deny(const char *verb, const char *path, struct err *e)
 {
     const int error = errno;
@@ -28,8 +30,7 @@ enum err_code file_access_check(const char *dir, const char *name, int mode, str
 {
     char path[PATH_MAX];
     char *roots[] = {path, NULL};
-    const int len = snprintf(path, sizeof(path), "%s/%s", dir, name);
-    if (len < 0 || len >= PATH_MAX)
+    if (!file_join(path, dir, name))
         return err_set(e, ERR_INVALID, "the path %s is too long", dir);
     FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL);
     if (walk == NULL)

@@ -25,6 +25,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/base/file.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/base/vec.h"
@@ -185,8 +186,7 @@ static enum err_code open_tables(struct store *s, MDB_txn *txn, struct err *e)
 static enum err_code reserve_lock_file(const struct store *s, struct err *e)
 {
     char path[PATH_MAX];
-    int len = snprintf(path, sizeof(path), "%s/lock.mdb", s->path);
-    if (len < 0 || (size_t)len >= sizeof(path))
+    if (!file_join(path, s->path, "lock.mdb"))
         return err_set(e, ERR_INVALID, "store %s: path is too long", s->dir);
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     int rc = fd < 0 ? errno : posix_fallocate(fd, 0, STORE_READERS_BYTES);
@@ -256,8 +256,7 @@ static ino_t inode_of(const struct store *s, const char *name)
 {
     char path[PATH_MAX];
     struct stat st;
-    const int len = snprintf(path, sizeof(path), "%s/%s", s->path, name);
-    return len > 0 && (size_t)len < sizeof(path) && stat(path, &st) == 0 ? st.st_ino : 0;
+    return file_join(path, s->path, name) && stat(path, &st) == 0 ? st.st_ino : 0;
 }
 
 static struct files files_of(const struct store *s)
@@ -439,9 +438,7 @@ enum err_code store_copy(struct store *s, const char *dir, struct err *e)
 {
     char path[PATH_MAX];
     char temp_path[PATH_MAX];
-    const int len = snprintf(path, sizeof(path), "%s/data.mdb", dir);
-    if (len < 0 || (size_t)len >= sizeof(path) ||
-        snprintf(temp_path, sizeof(temp_path), "%s/data.mdb.part", dir) >= (int)sizeof(temp_path))
+    if (!file_join(path, dir, "data.mdb") || !file_join(temp_path, dir, "data.mdb.part"))
         return err_set(e, ERR_INVALID, "cannot copy the store: path is too long");
     if (access(path, F_OK) == 0)
         return err_set(e, ERR_CONFLICT, "%s already contains a store", dir);

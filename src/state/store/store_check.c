@@ -19,6 +19,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "core/base/file.h"
 #include "core/base/mem.h"
 #include "state/store/store.h"
 #include "state/store/store_marker.h"
@@ -432,8 +433,7 @@ static bool check_tables(struct check *c, const char *dir)
 enum err_code store_check(const char *dir, struct err *e)
 {
     char path[PATH_MAX];
-    const int len = snprintf(path, sizeof(path), "%s/data.mdb", dir);
-    if (len < 0 || (size_t)len >= sizeof(path))
+    if (!file_join(path, dir, "data.mdb"))
         return err_set(e, ERR_INVALID, "the storage directory path is too long");
     struct check c = {.fd = open(path, O_RDONLY | O_CLOEXEC), .page_size = PAGE_SIZE_MIN};
     if (c.fd < 0 && errno == ENOENT)

@@ -11,20 +11,13 @@
 #include <unistd.h>
 
 #include "core/base/container.h"
+#include "core/base/file.h"
 #include "core/base/mem.h"
 #include "state/store/store_view.h"
 
 enum { FD_PATH_SIZE = 32 };
 
 static const char *const NAMES[STORE_FILES_COUNT] = {"data.mdb", "lock.mdb"};
-
-static bool join(char out[PATH_MAX], const char *dir, const char *name)
-{
-    const int len = snprintf(out, PATH_MAX, "%s/%s", dir, name);
-    if (len >= PATH_MAX)
-        errno = ENAMETOOLONG;
-    return len > 0 && len < PATH_MAX;
-}
 
 static void format_fd_path(int fd, char out[FD_PATH_SIZE])
 {
@@ -46,7 +39,7 @@ static int to_path_fd(int fd)
 static int hold_data(const char *dir)
 {
     char path[PATH_MAX];
-    if (!join(path, dir, NAMES[STORE_FILES_DATA]))
+    if (!file_join(path, dir, NAMES[STORE_FILES_DATA]))
         return -1;
     return to_path_fd(open(path, O_RDONLY | O_CREAT | O_CLOEXEC, 0600));
 }
@@ -69,7 +62,7 @@ static int hold_readers(const struct store_files *f)
     char path[PATH_MAX];
     int fd = -1;
     if (store_files_is_at(f->fds[STORE_FILES_DATA], f->path, NAMES[STORE_FILES_DATA]) &&
-        join(path, f->path, NAMES[STORE_FILES_READERS]))
+        file_join(path, f->path, NAMES[STORE_FILES_READERS]))
         fd = hold_allocated(open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
     return fd >= 0 ? fd : hold_allocated(memfd_create("dgate-readers", MFD_CLOEXEC));
 }
@@ -94,7 +87,7 @@ bool store_files_is_at(int fd, const char *dir, const char *name)
     char path[PATH_MAX];
     struct stat held;
     struct stat named;
-    return join(path, dir, name) && fstat(fd, &held) == 0 && stat(path, &named) == 0 &&
+    return file_join(path, dir, name) && fstat(fd, &held) == 0 && stat(path, &named) == 0 &&
            held.st_dev == named.st_dev && held.st_ino == named.st_ino;
 }
 
@@ -113,7 +106,7 @@ static bool add_links(const struct store_files *f, const char *dir)
         char target[FD_PATH_SIZE];
         char path[PATH_MAX];
         format_fd_path(f->fds[i], target);
-        if (!join(path, dir, NAMES[i]) || symlink(target, path) != 0)
+        if (!file_join(path, dir, NAMES[i]) || symlink(target, path) != 0)
             return false;
     }
     return true;
@@ -124,8 +117,8 @@ char *store_files_link(const struct store_files *f)
     const char *const roots[] = {"/run/lock", "/dev/shm", getenv("TMPDIR"), "/tmp", f->dir};
     for (size_t i = 0; i < ARRAY_LEN(roots); i++) {
         char dir[PATH_MAX];
-        if (roots[i] == NULL || roots[i][0] == '\0' || !join(dir, roots[i], "dgate-open-XXXXXX") ||
-            mkdtemp(dir) == NULL)
+        if (roots[i] == NULL || roots[i][0] == '\0' ||
+            !file_join(dir, roots[i], "dgate-open-XXXXXX") || mkdtemp(dir) == NULL)
             continue;
         if (add_links(f, dir))
             return mem_strdup(dir);

@@ -9,6 +9,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "core/base/file.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "state/store/store_dir.h"
@@ -87,8 +88,7 @@ bool store_lock_write_view_path(int fd, const char *path)
 
 static bool open_lock(const char *dir, int flags, char path[PATH_MAX], int *fd)
 {
-    const int len = snprintf(path, PATH_MAX, "%s/lock", dir);
-    if (len < 0 || len >= PATH_MAX)
+    if (!file_join(path, dir, "lock"))
         return false;
     *fd = open(path, flags | O_CLOEXEC, 0600);
     return true;

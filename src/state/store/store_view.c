@@ -12,6 +12,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "core/base/file.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "state/store/store.h"
@@ -26,24 +27,12 @@ static bool is_in_memory(const char *path)
            access(path, W_OK | X_OK) == 0;
 }
 
-static bool join(char out[PATH_MAX], const char *dir, const char *name)
-{
-    const size_t len = strlen(dir);
-    const size_t name_size = strlen(name) + 1;
-    if (len + 1 + name_size > PATH_MAX)
-        return false;
-    memcpy(out, dir, len);
-    out[len] = '/';
-    memcpy(out + len + 1, name, name_size);
-    return true;
-}
-
 /* Creates the symlink view/name -> dir/name. */
 static bool link_file(const char *view, const char *dir, const char *name)
 {
     char from[PATH_MAX];
     char to[PATH_MAX];
-    return join(from, view, name) && join(to, dir, name) && symlink(to, from) == 0;
+    return file_join(from, view, name) && file_join(to, dir, name) && symlink(to, from) == 0;
 }
 
 /* Preallocates the reader table. Otherwise a full file system would only show when a reader
@@ -51,8 +40,9 @@ static bool link_file(const char *view, const char *dir, const char *name)
 static bool create_reader_table(const char *view)
 {
     char path[PATH_MAX];
-    const int fd =
-        join(path, view, "lock.mdb") ? open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : -1;
+    const int fd = file_join(path, view, "lock.mdb")
+                       ? open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600)
+                       : -1;
     const bool ok = fd >= 0 && posix_fallocate(fd, 0, STORE_READERS_BYTES) == 0;
     if (fd >= 0)
         (void)close(fd);
@@ -77,7 +67,7 @@ static bool is_in_use(const char *view)
 {
     char path[PATH_MAX];
     struct flock lock = {.l_type = F_WRLCK};
-    const int fd = join(path, view, "lock.mdb")
+    const int fd = file_join(path, view, "lock.mdb")
                        ? open(path, O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC)
                        : -1;
     const bool used = fd >= 0 && fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
@@ -99,9 +89,9 @@ static void remove_stale_views(const char *root)
         char view[PATH_MAX];
         char lock[PATH_MAX];
         struct stat st;
-        if (str_starts(str_of(entry->d_name), str_of(PREFIX)) && join(view, root, entry->d_name) &&
-            join(lock, view, "lock") && lstat(lock, &st) == 0 && stat(lock, &st) != 0 &&
-            errno == ENOENT && !is_in_use(view))
+        if (str_starts(str_of(entry->d_name), str_of(PREFIX)) &&
+            file_join(view, root, entry->d_name) && file_join(lock, view, "lock") &&
+            lstat(lock, &st) == 0 && stat(lock, &st) != 0 && errno == ENOENT && !is_in_use(view))
             store_view_remove(view);
     }
     (void)closedir(d);
@@ -112,7 +102,7 @@ static char *create_under(const char *root, const char *dir)
     char view[PATH_MAX];
     char name[sizeof(PREFIX) + 6];
     (void)snprintf(name, sizeof(name), "%sXXXXXX", PREFIX);
-    if (!is_in_memory(root) || !join(view, root, name) || mkdtemp(view) == NULL)
+    if (!is_in_memory(root) || !file_join(view, root, name) || mkdtemp(view) == NULL)
         return NULL;
     if (link_file(view, dir, "lock") && link_file(view, dir, "data.mdb") &&
         create_reader_table(view))
@@ -148,7 +138,7 @@ char *store_view_target(const char *path)
 {
     char link[PATH_MAX];
     char to[PATH_MAX];
-    const ssize_t n = join(link, path, "data.mdb") ? readlink(link, to, sizeof(to)) : -1;
+    const ssize_t n = file_join(link, path, "data.mdb") ? readlink(link, to, sizeof(to)) : -1;
     const struct str target = {to, n > 0 ? (size_t)n : 0};
     if (target.len >= sizeof(to) || !str_ends(target, STR("/data.mdb")))
         return NULL;
@@ -158,7 +148,7 @@ char *store_view_target(const char *path)
 static bool stat_data(const char *dir, struct stat *ret)
 {
     char path[PATH_MAX];
-    return join(path, dir, "data.mdb") && stat(path, ret) == 0;
+    return file_join(path, dir, "data.mdb") && stat(path, ret) == 0;
 }
 
 char *store_view_find(const char *dir)
@@ -177,7 +167,7 @@ int store_view_open_external_lock(const char *dir)
 {
     char path[PATH_MAX];
     const int fd =
-        join(path, dir, "lock.mdb") ? open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600) : -1;
+        file_join(path, dir, "lock.mdb") ? open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600) : -1;
     /* Readers write it through a mapping, where a full disk causes SIGBUS. */
     if (fd >= 0)
         (void)!posix_fallocate(fd, 0, STORE_READERS_BYTES);

@@ -19,8 +19,6 @@
 
 #define ROOT "proxy.init_resources"
 
-enum { PATH_MAX_BYTES = 4096 };
-
 /* Returns true if path is inside a resource: under proxy.init_resources, or in a top-level list as
  * in a file of lists. */
 static bool is_resource(const char *path)
@@ -61,14 +59,10 @@ static json_t *find_sources(const json_t *modules, const char *dir)
 {
     json_t *sources = json_array();
     json_each (module, modules) {
-        struct buf path;
+        char path[PATH_MAX];
         const char *name = json_string_value(fields_member(module, "payloadFile"));
-        const bool is_absolute = *dir == '\0' || (name != NULL && *name == '/');
-        buf_init(&path, PATH_MAX_BYTES);
-        const bool ok = name != NULL && (is_absolute ? buf_addf(&path, "%s", name)
-                                                     : buf_addf(&path, "%s/%s", dir, name));
-        json_push(sources, ok ? json_string(buf_cstr(&path)) : json_null());
-        buf_finish(&path);
+        json_push(sources,
+                  name != NULL && file_resolve(path, dir, name) ? json_string(path) : json_null());
     }
     return sources;
 }

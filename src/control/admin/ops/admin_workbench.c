@@ -17,6 +17,7 @@
 #include "control/admin/ops/admin_workbench_output.h"
 #include "control/admin/resources/admin_input.h"
 #include "core/base/container.h"
+#include "core/base/file.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/base/vec.h"
@@ -211,17 +212,8 @@ static int open_output(const struct admin_workbench *w, const char *name)
 
 static void read_output(const struct admin_workbench *w, const char *name, struct buf *out)
 {
-    char path[2 * PATH_SIZE];
-    char chunk[8 * 1024];
-    (void)snprintf(path, sizeof(path), "%s/%s", w->folder, name);
-    FILE *f = fopen(path, "re");
-    for (size_t n = 1; f != NULL && n > 0;) {
-        n = fread(chunk, 1, sizeof(chunk), f);
-        if (!buf_add(out, (struct str){chunk, n}))
-            break;
-    }
-    if (f != NULL)
-        (void)fclose(f);
+    char path[PATH_MAX];
+    (void)!(file_join(path, w->folder, name) && file_read(path, out, NULL) == ERR_OK);
 }
 
 static void reply(struct admin_workbench *w, bool exited_normally)

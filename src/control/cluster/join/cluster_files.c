@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "core/base/container.h"
+#include "core/base/file.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/base/private_file.h"
@@ -18,31 +19,14 @@
 
 enum { TEXT_MAX = 64 * 1024, NFTW_FDS_MAX = 16 };
 
-static char *path_of(const char *dir, const char *name)
-{
-    struct buf path;
-    buf_init(&path, SIZE_MAX / 8);
-    (void)!buf_addf(&path, "%s/%s", dir, name);
-    char *ret = buf_take(&path, NULL);
-    buf_finish(&path);
-    return ret;
-}
-
 /* Returns NULL if the file is missing or empty. */
 static char *read_file(const char *dir, const char *name)
 {
     struct buf text;
-    char *path = path_of(dir, name);
-    FILE *file = fopen(path, "re");
-    free(path);
-    if (file == NULL)
-        return NULL;
+    char path[PATH_MAX];
     buf_init(&text, TEXT_MAX);
-    char *to = buf_reserve(&text, TEXT_MAX);
-    if (to != NULL)
-        buf_added(&text, fread(to, 1, TEXT_MAX, file));
-    (void)fclose(file);
-    char *ret = text.len > 0 ? buf_take(&text, NULL) : NULL;
+    const bool ok = file_join(path, dir, name) && file_read(path, &text, NULL) == ERR_OK;
+    char *ret = ok && text.len > 0 ? buf_take(&text, NULL) : NULL;
     buf_finish(&text);
     return ret;
 }
@@ -50,7 +34,7 @@ static char *read_file(const char *dir, const char *name)
 static enum err_code write_file(const struct cluster_files *f, const char *name, struct str text,
                                 struct err *e)
 {
-    char *path = path_of(f->dir, name);
+    char *path = mem_printf("%s/%s", f->dir, name);
     const bool ok = private_file_write(path, text);
     free(path);
     return ok ? ERR_OK
@@ -60,10 +44,8 @@ static enum err_code write_file(const struct cluster_files *f, const char *name,
 
 static bool has_file(const char *dir, const char *name)
 {
-    char *path = path_of(dir, name);
-    const bool exists = access(path, F_OK) == 0;
-    free(path);
-    return exists;
+    char path[PATH_MAX];
+    return file_join(path, dir, name) && access(path, F_OK) == 0;
 }
 
 /* A power cut must not undo a rename or a removal in dir. */
@@ -76,7 +58,7 @@ static void sync_dir(const char *dir)
 
 static void delete_file(const struct cluster_files *f, const char *name)
 {
-    char *path = path_of(f->dir, name);
+    char *path = mem_printf("%s/%s", f->dir, name);
     if (unlink(path) == 0)
         sync_dir(f->dir);
     else if (errno != ENOENT)
@@ -117,13 +99,11 @@ static enum err_code open_dir(struct cluster_files *f, const char *storage_dir, 
     char *found = realpath(storage_dir, NULL);
     if (found == NULL)
         return err_set(e, err_from_errno(errno), "%s: %s", storage_dir, strerror(errno));
-    char *dir = path_of(found, name);
-    char *data = path_of(dir, "data/member/wal");
+    char *dir = mem_printf("%s/%s", found, name);
     free(found);
     const enum err_code code = store_dir_create(dir, e);
     if (code != ERR_OK) {
         free(dir);
-        free(data);
         return code;
     }
     *f = (struct cluster_files){.dir = dir,
@@ -135,8 +115,7 @@ static enum err_code open_dir(struct cluster_files *f, const char *storage_dir, 
                                 .first_ca = read_file(dir, "first-ca.pem"),
                                 .is_joining = has_file(dir, "joining"),
                                 .is_revoked = has_file(dir, "revoked"),
-                                .has_data = access(data, F_OK) == 0};
-    free(data);
+                                .has_data = has_file(dir, "data/member/wal")};
     if (f->members == NULL)
         f->members = mem_strdup("");
     return apply_replacement(f, e);
@@ -144,8 +123,8 @@ static enum err_code open_dir(struct cluster_files *f, const char *storage_dir, 
 
 enum err_code cluster_files_open(struct cluster_files *f, const char *storage_dir, struct err *e)
 {
-    char *dir = path_of(storage_dir, "cluster");
-    char *next = path_of(storage_dir, "cluster.next");
+    char *dir = mem_printf("%s/cluster", storage_dir);
+    char *next = mem_printf("%s/cluster.next", storage_dir);
     char *cert = read_file(next, "node.pem");
     enum err_code code = ERR_OK;
     if (cert != NULL) {
@@ -188,10 +167,10 @@ static int remove_one(const char *path, const struct stat *s, int type, struct F
 /* Renames first, so that an interrupted removal does not leave a partial node directory. */
 bool cluster_files_leave(const char *storage_dir)
 {
-    char *dir = path_of(storage_dir, "cluster");
-    char *left = path_of(storage_dir, "cluster.left");
+    char *dir = mem_printf("%s/cluster", storage_dir);
+    char *left = mem_printf("%s/cluster.left", storage_dir);
     (void)nftw(left, remove_one, NFTW_FDS_MAX, FTW_DEPTH | FTW_PHYS);
-    char *key = path_of(dir, "node.key"); /* without it, the directory is not DGate's */
+    char *key = mem_printf("%s/node.key", dir); /* without it, the directory is not DGate's */
     const bool existed = access(key, F_OK) == 0 && rename(dir, left) == 0;
     free(key);
     if (existed) {
@@ -205,15 +184,15 @@ bool cluster_files_leave(const char *storage_dir)
 
 void cluster_files_drop_old_data(const struct cluster_files *f)
 {
-    char *old = path_of(f->dir, "data.old");
+    char *old = mem_printf("%s/data.old", f->dir);
     (void)nftw(old, remove_one, NFTW_FDS_MAX, FTW_DEPTH | FTW_PHYS);
     free(old);
 }
 
 enum err_code cluster_files_set_data_aside(struct cluster_files *f, struct err *e)
 {
-    char *data = path_of(f->dir, "data");
-    char *aside = path_of(f->dir, "data.old");
+    char *data = mem_printf("%s/data", f->dir);
+    char *aside = mem_printf("%s/data.old", f->dir);
     enum err_code code = ERR_OK;
     cluster_files_drop_old_data(f);
     if (rename(data, aside) == 0 || errno == ENOENT)

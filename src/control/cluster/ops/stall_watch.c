@@ -3,10 +3,10 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "core/base/file.h"
 #include "core/base/log.h"
 #include "core/codec/json/json.h"
 #include "state/replication/replicated_engine.h"
@@ -26,7 +26,7 @@ static const char *rejected(const struct stall_watch *w)
 /* The marker is an empty file, which fits on a full disk. */
 static bool marker_path(const struct stall_watch *w, char path[PATH_MAX])
 {
-    return w->dir != NULL && snprintf(path, PATH_MAX, "%s/stalled", w->dir) < PATH_MAX;
+    return w->dir != NULL && file_join(path, w->dir, "stalled");
 }
 
 static void set_stalled(struct stall_watch *w, bool is_stalled)

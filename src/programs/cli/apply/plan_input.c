@@ -11,6 +11,7 @@
 #include "config/file/wrangler_file.h"
 #include "config/model/operations/aliases.h"
 #include "core/base/container.h"
+#include "core/base/file.h"
 #include "core/codec/json/json_access.h"
 #include "programs/cli/apply/apply_watch.h"
 #include "programs/cli/apply/plan_credentials.h"
@@ -18,8 +19,6 @@
 #include "programs/cli/client/file_operand.h"
 #include "programs/cli/resource/module_bundle.h"
 #include "programs/cli/term/diag.h"
-
-enum { PATH_MAX_BYTES = 4096 };
 
 void plan_input_finish(struct plan_input *in)
 {
@@ -137,13 +136,12 @@ static bool is_resource_file(const char *name)
 static enum exit_status read_folder(struct plan_input *in, const char *folder)
 {
     struct dirent **entries = NULL;
-    char path[PATH_MAX_BYTES];
+    char path[PATH_MAX];
     struct stat s = {0};
     enum exit_status status = EXIT_STATUS_OK;
     const int n = scandir(folder, &entries, is_visible, alphasort);
     for (int i = 0; i < n; i++) {
-        const int len = snprintf(path, sizeof(path), "%s/%s", folder, entries[i]->d_name);
-        const bool exists = len < PATH_MAX_BYTES && stat(path, &s) == 0;
+        const bool exists = file_join(path, folder, entries[i]->d_name) && stat(path, &s) == 0;
         if (status == EXIT_STATUS_OK && exists && S_ISDIR(s.st_mode))
             status = read_folder(in, path);
         else if (status == EXIT_STATUS_OK && exists && is_resource_file(path))

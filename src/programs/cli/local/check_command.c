@@ -50,9 +50,10 @@ static enum exit_status check_project(const struct server_file *f)
     char marker[PATH_MAX];
     char *dir = file_directory(f->path != NULL ? f->path : "");
     const char *folder = *dir != '\0' ? dir : ".";
-    (void)snprintf(marker, sizeof(marker), "%s/tsconfig.json", folder);
     const enum exit_status status =
-        access(marker, F_OK) == 0 ? check_types(f, &folder, 1) : EXIT_STATUS_OK;
+        file_join(marker, folder, "tsconfig.json") && access(marker, F_OK) == 0
+            ? check_types(f, &folder, 1)
+            : EXIT_STATUS_OK;
     free(dir);
     return status;
 }

@@ -64,16 +64,9 @@ static bool is_running_binary(const char *path)
            ours.st_dev == named.st_dev && ours.st_ino == named.st_ino;
 }
 
-static char *join(struct str dir, const char *name)
-{
-    char path[PATH_MAX];
-    int n = snprintf(path, sizeof(path), "%.*s/%s", STR_ARG(dir), name);
-    return n > 0 && (size_t)n < sizeof(path) ? mem_strdup(path) : NULL;
-}
-
 static char *keep_if_running_binary(char *path)
 {
-    if (path != NULL && is_running_binary(path))
+    if (is_running_binary(path))
         return path;
     free(path);
     return NULL;
@@ -88,7 +81,7 @@ static char *find_in_path(const char *name)
         size_t finish = str_index(rest, ':', 0);
         struct str dir = str_slice(rest, 0, finish);
         if (str_starts(dir, STR("/")))
-            found = keep_if_running_binary(join(dir, name));
+            found = keep_if_running_binary(mem_printf("%.*s/%s", STR_ARG(dir), name));
         rest = finish < rest.len ? str_skip(rest, finish + 1) : (struct str){0};
     }
     return found;
@@ -101,7 +94,7 @@ char *upgrade_check_find_program(const char *argv0)
     if (argv0 != NULL && argv0[0] == '/')
         found = keep_if_running_binary(mem_strdup(argv0));
     else if (argv0 != NULL && strchr(argv0, '/') != NULL && getcwd(here, sizeof(here)) != NULL)
-        found = keep_if_running_binary(join(str_of(here), argv0));
+        found = keep_if_running_binary(mem_printf("%s/%s", here, argv0));
     else if (argv0 != NULL)
         found = find_in_path(argv0);
     if (found != NULL)

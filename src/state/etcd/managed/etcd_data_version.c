@@ -4,11 +4,11 @@
 
 #include <fcntl.h>
 #include <limits.h>
-#include <stdio.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/base/file.h"
 #include "state/etcd/etcd_binary.h"
 
 #define MAGIC UINT32_C(0xED0CDAED)
@@ -110,8 +110,8 @@ enum err_code etcd_data_version_check(const struct etcd_binary *binary, const ch
 {
     char path[PATH_MAX];
     struct stat file;
-    (void)snprintf(path, sizeof(path), "%s/data/member/snap/db", dir);
-    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    const int fd =
+        file_join(path, dir, "data/member/snap/db") ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     if (fd < 0)
         return ERR_OK;
     const size_t size = fstat(fd, &file) == 0 ? (size_t)file.st_size : 0;
