@@ -226,11 +226,9 @@ static enum err_code run_etcd(struct cluster *c, struct err *e)
                  "cluster.watch_only has no effect: this node is already a voting member");
     (void)snprintf(initial_cluster, sizeof(initial_cluster), "%s=%s", c->node, c->peer_url);
     /* A member that was stopped as a learner serves no requests, so the others must promote it. */
-    struct buf urls;
-    buf_init(&urls, CLUSTER_TEXT_MAX + CLUSTER_URL_SIZE);
-    (void)!buf_addf(&urls, "%s,%s", c->client_url, cluster_stored_voters(c));
-    const enum err_code code = etcd_client_set_members(c->client, buf_str(&urls), e);
-    buf_finish(&urls);
+    char *urls = mem_printf("%s,%s", c->client_url, cluster_stored_voters(c));
+    const enum err_code code = etcd_client_set_members(c->client, str_of(urls), e);
+    free(urls);
     return code == ERR_OK ? start_etcd(c, initial_cluster, false, e) : code;
 }
 

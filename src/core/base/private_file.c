@@ -3,13 +3,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "core/base/buf.h"
-
-enum { PATH_MAX_BYTES = 4096 };
+#include "core/base/mem.h"
 
 static bool write_all(int fd, struct str text)
 {
@@ -38,14 +37,7 @@ static bool sync_directory_of(char *path)
 /* Writes a temporary file in the same directory, then renames it. */
 static bool replace(const char *path, struct str text)
 {
-    struct buf name;
-    buf_init(&name, PATH_MAX_BYTES);
-    if (!buf_addf(&name, "%s.XXXXXX", path)) {
-        buf_finish(&name);
-        errno = ENAMETOOLONG;
-        return false;
-    }
-    char *temp_path = buf_take(&name, NULL);
+    char *temp_path = mem_printf("%s.XXXXXX", path);
     const int fd = mkostemp(temp_path, O_CLOEXEC); /* with mode 0600 */
     bool ok = fd >= 0 && write_all(fd, text) && fsync(fd) == 0;
     if (fd >= 0)

@@ -1,6 +1,7 @@
 #include "programs/cli/kind_usage.h"
 
 #include <assert.h>
+#include <stdlib.h>
 
 #include "core/base/arena.h"
 #include "core/base/mem.h"
@@ -31,15 +32,14 @@ static const char *format(struct kind_usage *u, const char *fmt, ...)
 
 static const char *format(struct kind_usage *u, const char *fmt, ...)
 {
-    struct buf text;
     struct str copy;
     va_list args;
-    buf_init(&text, HELP_MAX);
     va_start(args, fmt);
-    const bool ok = buf_vaddf(&text, fmt, args) && arena_copy(&u->strings, buf_str(&text), &copy);
+    char *text = mem_vprintf(fmt, args);
     va_end(args);
+    const bool ok = arena_copy(&u->strings, str_of(text), &copy);
     assert(ok);
-    buf_finish(&text);
+    free(text);
     return copy.p;
 }
 

@@ -115,20 +115,17 @@ void etcd_calls_append(struct etcd_calls *c, const struct shared_log_batch *b, u
     struct call *call = begin(c, user);
     struct etcd_key head;
     struct buf message;
-    struct buf bytes;
+    char digits[STR_DIGITS_MAX];
     buf_init(&message, REQUEST_MAX);
-    buf_init(&bytes, sizeof(head));
-    (void)!buf_addf(&bytes, "%llu", (unsigned long long)total);
     const struct str batch = etcd_keys_batch(c->keys, &call->batch, b->session, b->number);
     const struct str head_key = etcd_keys_format(c->keys, &head, "head");
     etcd_message_if_created(&message, batch, 0);
     if (b->position.count > 0)
         etcd_message_if_version_above(&message, head_key, b->position.count - 1);
     etcd_message_then_put(&message, batch, b->bytes, 0);
-    etcd_message_then_put(&message, head_key, buf_str(&bytes), 0);
+    etcd_message_then_put(&message, head_key, str_from_u64(total, digits), 0);
     call->done = done;
     send_request(call, ETCD_TXN, &message, on_appended);
-    buf_finish(&bytes);
 }
 
 static struct str chunk_key(const struct etcd_calls *c, struct etcd_key *to, struct str id,

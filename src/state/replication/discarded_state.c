@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "core/base/buf.h"
 #include "core/base/log.h"
+#include "core/base/mem.h"
 #include "core/base/now.h"
 #include "core/base/time_units.h"
 #include "core/base/vec.h"
@@ -74,9 +74,9 @@ static void prune(const char *parent, const char *spared)
         struct stat s;
         struct copy c = {0};
         if (!is_generated(entry->d_name) ||
-            fstatat(dirfd(dir), entry->d_name, &s, AT_SYMLINK_NOFOLLOW) != 0 ||
-            !S_ISDIR(s.st_mode) || asprintf(&c.path, "%s/%s", parent, entry->d_name) < 0)
+            fstatat(dirfd(dir), entry->d_name, &s, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISDIR(s.st_mode))
             continue;
+        c.path = mem_printf("%s/%s", parent, entry->d_name);
         c.saved_ms = strcmp(c.path, spared) == 0
                          ? INT64_MAX
                          : (int64_t)s.st_mtim.tv_sec * MS_PER_S + s.st_mtim.tv_nsec / NS_IN_MS;
@@ -101,23 +101,22 @@ void discarded_state_prune(const char *parent)
 enum err_code discarded_state_save(struct store *store, const struct lineage *own,
                                    const char *parent, struct err *e)
 {
-    struct buf dir;
-    buf_init(&dir, SIZE_MAX / 8);
-    (void)!buf_addf(&dir, "%s/" PREFIX "%" PRIu64 "-%016" PRIx64, parent, own->revision, own->hash);
-    enum err_code code = store_dir_create(buf_cstr(&dir), e);
+    char *dir =
+        mem_printf("%s/" PREFIX "%" PRIu64 "-%016" PRIx64, parent, own->revision, own->hash);
+    enum err_code code = store_dir_create(dir, e);
     if (code == ERR_OK)
-        code = store_copy(store, buf_cstr(&dir), e);
+        code = store_copy(store, dir, e);
     if (code == ERR_OK) {
         log_warn("cluster",
                  "this node has changes that the cluster lacks: saved its state in %s for %d days, "
                  "before adopting the cluster's",
-                 buf_cstr(&dir), DAYS_MAX);
+                 dir, DAYS_MAX);
     }
     if (code == ERR_OK || code == ERR_CONFLICT) {
-        (void)utimensat(AT_FDCWD, buf_cstr(&dir), NULL, 0); /* an existing copy counts as new */
-        prune(parent, buf_cstr(&dir));
+        (void)utimensat(AT_FDCWD, dir, NULL, 0); /* an existing copy counts as new */
+        prune(parent, dir);
         code = ERR_OK;
     }
-    buf_finish(&dir);
+    free(dir);
     return code;
 }

@@ -12,7 +12,7 @@
 #include "core/codec/json/json_access.h"
 #include "core/codec/url.h"
 
-enum { LABEL_MAX = 63, PATH_BYTES = 8192, FILE_MAX = 1024 * 1024 };
+enum { LABEL_MAX = 63, FILE_MAX = 1024 * 1024 };
 
 static bool is_label(struct str text)
 {
@@ -160,37 +160,32 @@ static void resolve_server(struct config_kubernetes *k, struct report *r)
     const struct str host = str_of(getenv("KUBERNETES_SERVICE_HOST"));
     const struct str port = str_of(getenv("KUBERNETES_SERVICE_PORT"));
     const bool is_ipv6 = str_contains(host, STR(":"));
-    struct buf url;
-    buf_init(&url, PATH_BYTES);
-    if (host.len > 0 &&
-        buf_addf(&url, "https://%s%.*s%s:%.*s", is_ipv6 ? "[" : "", STR_ARG(host),
-                 is_ipv6 ? "]" : "", STR_ARG(port)) &&
-        kubernetes_keys_check_server(buf_str(&url), NULL) == ERR_OK) {
-        replace(&k->api_server, buf_str(&url));
+    char *url = mem_printf("https://%s%.*s%s:%.*s", is_ipv6 ? "[" : "", STR_ARG(host),
+                           is_ipv6 ? "]" : "", STR_ARG(port));
+    if (host.len > 0 && kubernetes_keys_check_server(str_of(url), NULL) == ERR_OK) {
+        replace(&k->api_server, str_of(url));
     } else {
         report_problem(r, "kubernetes.api_server",
                        "is required outside a pod: $KUBERNETES_SERVICE_HOST and "
                        "$KUBERNETES_SERVICE_PORT name no server");
     }
-    buf_finish(&url);
+    free(url);
 }
 
 static void resolve_namespace(struct config_kubernetes *k, struct report *r)
 {
     const char *slash = strrchr(k->token_file, '/');
     const int dir_len = slash != NULL ? (int)(slash + 1 - k->token_file) : 0;
-    struct buf path;
+    char *path = mem_printf("%.*snamespace", dir_len, k->token_file);
     struct buf text;
-    buf_init(&path, PATH_BYTES);
     buf_init(&text, FILE_MAX);
-    const bool exists = buf_addf(&path, "%.*snamespace", dir_len, k->token_file) &&
-                        file_read(buf_cstr(&path), &text, NULL) == ERR_OK;
+    const bool exists = file_read(path, &text, NULL) == ERR_OK;
     const struct str name = str_slice(buf_str(&text), 0, str_index(buf_str(&text), '\n', 0));
     if (exists && is_label(name))
         replace(&k->namespace, name);
     else
-        report_problem(r, "kubernetes.namespace", "is required: %s names none", buf_cstr(&path));
-    buf_finish(&path);
+        report_problem(r, "kubernetes.namespace", "is required: %s names none", path);
+    free(path);
     buf_finish(&text);
 }
 

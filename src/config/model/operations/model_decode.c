@@ -2,6 +2,7 @@
  * required fields. Decoding continues after a problem, so that all are reported. */
 #include <assert.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "config/model/fields/field_groups.h"
@@ -319,17 +320,14 @@ static bool is_nothing(const json_t *value)
 /* A stored value is read again, because a backup may have been edited. */
 static void decode_shaped(struct decoding *d, const struct fields_field *f, json_t *value)
 {
-    struct buf path;
     if (is_nothing(value))
         return;
-    buf_init(&path, PATH_MAX_BYTES);
-    const bool fits = buf_addf(&path, "%s%s%s", d->base, d->base[0] != '\0' ? "." : "", f->name);
-    json_t *read = f->shape->read(value, fits ? buf_cstr(&path) : f->name,
-                                  d->source == MODEL_FROM_CONFIG, d->problems);
+    char *path = mem_printf("%s%s%s", d->base, d->base[0] != '\0' ? "." : "", f->name);
+    json_t *read = f->shape->read(value, path, d->source == MODEL_FROM_CONFIG, d->problems);
     d->failed = read == NULL;
     *(json_t **)slot_of(d, f) = is_nothing(read) ? NULL : json_incref(read);
     json_decref(read);
-    buf_finish(&path);
+    free(path);
 }
 
 static void decode_roles(struct decoding *d, const struct fields_field *f, const json_t *value)
@@ -345,13 +343,11 @@ static void decode_roles(struct decoding *d, const struct fields_field *f, const
 /* Stored policies were validated when they were written. */
 static void decode_policies(struct decoding *d, const struct fields_field *f, json_t *value)
 {
-    struct buf path;
     json_t **slot = slot_of(d, f);
     json_t *before = *slot;
-    buf_init(&path, PATH_MAX_BYTES);
-    const bool fits = buf_addf(&path, "%s%s%s", d->base, d->base[0] != '\0' ? "." : "", f->name);
+    char *path = mem_printf("%s%s%s", d->base, d->base[0] != '\0' ? "." : "", f->name);
     const struct policies_input in = {
-        .base = fits ? buf_cstr(&path) : f->name,
+        .base = path,
         .loose = d->source == MODEL_FROM_CONFIG,
         .of_route = d->r->kind == MODEL_ROUTE,
         .problems = d->problems,
@@ -359,7 +355,7 @@ static void decode_policies(struct decoding *d, const struct fields_field *f, js
     *slot = d->source == MODEL_FROM_STORE ? json_incref(value) : policies_read(value, &in);
     d->failed = *slot == NULL;
     json_decref(before);
-    buf_finish(&path);
+    free(path);
 }
 
 static void set_source(struct decoding *d, const struct fields_field *f, struct str source)

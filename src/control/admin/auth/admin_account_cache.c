@@ -100,7 +100,6 @@ static bool on_account(void *user, struct str key, struct str value)
 {
     const struct loader *d = user;
     struct account account = {.resource = admin_lookup_decode(d->kind, value)};
-    struct buf author;
     (void)key;
     const char *password =
         d->kind == MODEL_USER && account.resource != NULL ? account.resource->user.password : NULL;
@@ -110,11 +109,7 @@ static bool on_account(void *user, struct str key, struct str value)
         return true;
     }
     const struct str name = model_ref_of(account.resource).name;
-    buf_init(&author, STORE_KEY_MAX);
-    const bool fits =
-        buf_addf(&author, "%s%.*s", d->kind == MODEL_TOKEN ? "token:" : "", STR_ARG(name));
-    assert(fits);
-    account.author = buf_take(&author, NULL);
+    account.author = mem_printf("%s%.*s", d->kind == MODEL_TOKEN ? "token:" : "", STR_ARG(name));
     if (d->kind == MODEL_TOKEN) {
         const struct str expires = str_of(account.resource->token.expires_at);
         account.persisted_ms = read_use(d->read, account.resource->token.digest);

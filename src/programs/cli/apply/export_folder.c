@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "core/base/mem.h"
 #include "core/codec/char_class.h"
 #include "core/codec/json/json_access.h"
 #include "core/codec/text_encoding.h"
@@ -84,17 +85,14 @@ static enum exit_status begin_path(struct buf *path, const char *folder,
 /* Moves the source of a module into a file of its own. */
 static enum exit_status write_source(const char *path, json_t *resource)
 {
-    struct buf file;
     const char *type = json_get_string(resource, "moduleType");
     const json_t *source = json_object_get(resource, "payloadRaw");
     const bool is_js = type != NULL && strcmp(type, "javascript") == 0;
-    buf_init(&file, PATH_MAX_BYTES);
-    enum exit_status status = buf_addf(&file, "%s%s", path, is_js ? ".js" : ".ts")
-                                  ? write_file(buf_cstr(&file), json_text_str(source), false)
-                                  : diag_usage("the export path is too long");
+    char *file = mem_printf("%s%s", path, is_js ? ".js" : ".ts");
+    const enum exit_status status = write_file(file, json_text_str(source), false);
     (void)json_object_del(resource, "payloadRaw");
-    json_put(resource, "payloadFile", json_string(strrchr(buf_cstr(&file), '/') + 1));
-    buf_finish(&file);
+    json_put(resource, "payloadFile", json_string(strrchr(file, '/') + 1));
+    free(file);
     return status;
 }
 

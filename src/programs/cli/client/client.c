@@ -15,14 +15,7 @@
 #include "programs/cli/client/credentials.h"
 #include "programs/cli/term/diag.h"
 
-enum {
-    CONNECT_TIMEOUT_S = 10,
-    IDLE_TIMEOUT_S = 120,
-    REDIRECTS_MAX = 10,
-    HEADER_MAX = 64 * 1024,
-    USER_AGENT_MAX = 256,
-    URL_MAX = 64 * 1024
-};
+enum { CONNECT_TIMEOUT_S = 10, IDLE_TIMEOUT_S = 120, REDIRECTS_MAX = 10, USER_AGENT_MAX = 256 };
 
 #define RESPONSE_MAX ((size_t)1 << 30)
 #define REQUEST_MAX  ((size_t)256 << 20)
@@ -142,22 +135,20 @@ static enum exit_status fail(const struct client *c, CURLcode code, const char *
 
 static struct curl_slist *add_header(struct curl_slist *list, const char *name, const char *value)
 {
-    struct buf line;
-    buf_init(&line, HEADER_MAX);
-    if (value != NULL && buf_addf(&line, "%s: %s", name, value))
-        list = curl_slist_append(list, buf_cstr(&line));
-    buf_finish(&line);
+    if (value == NULL)
+        return list;
+    char *line = mem_printf("%s: %s", name, value);
+    list = curl_slist_append(list, line);
+    free(line);
     return list;
 }
 
 /* The server's API key header is configurable, but every server accepts tokens as Bearer. */
 static struct curl_slist *add_bearer(struct curl_slist *list, const char *token)
 {
-    struct buf value;
-    buf_init(&value, HEADER_MAX);
-    if (buf_addf(&value, "Bearer %s", token))
-        list = add_header(list, "Authorization", buf_cstr(&value));
-    buf_finish(&value);
+    char *value = mem_printf("Bearer %s", token);
+    list = add_header(list, "Authorization", value);
+    free(value);
     return list;
 }
 
@@ -247,22 +238,19 @@ enum exit_status client_send(struct client *c, const struct client_request *r,
                              struct client_response *ret)
 {
     struct client_response response = {0};
-    struct buf url;
     struct buf text;
     buf_init(&response.text, RESPONSE_MAX);
-    buf_init(&url, URL_MAX);
     buf_init(&text, REQUEST_MAX);
-    bool ok = buf_addf(&url, "%s%s", c->target->url, r->path);
-    ok = ok && (r->body == NULL || json_text_write(&text, r->body));
+    const bool ok = r->body == NULL || json_text_write(&text, r->body);
     (void)curl_easy_setopt(c->easy, CURLOPT_HTTPGET, 1L);
     if (r->body != NULL) {
         (void)curl_easy_setopt(c->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)text.len);
         (void)curl_easy_setopt(c->easy, CURLOPT_POSTFIELDS, buf_cstr(&text));
     }
     (void)curl_easy_setopt(c->easy, CURLOPT_CUSTOMREQUEST, r->method);
-    enum exit_status status = ok ? follow_redirects(c, r, buf_take(&url, NULL), &response)
-                                 : diag_usage("the input is larger than 256 MiB");
-    buf_finish(&url);
+    enum exit_status status =
+        ok ? follow_redirects(c, r, mem_printf("%s%s", c->target->url, r->path), &response)
+           : diag_usage("the input is larger than 256 MiB");
     buf_finish(&text);
     if (status != EXIT_STATUS_OK) {
         client_response_finish(&response);
@@ -283,16 +271,13 @@ const char *client_error(const struct client *c)
 enum exit_status client_begin(struct client *c, const struct client_request *r, client_body_fn body,
                               void *user, void **ret_handle)
 {
-    struct buf url;
-    buf_init(&url, URL_MAX);
-    const enum exit_status status = buf_addf(&url, "%s%s", c->target->url, r->path)
-                                        ? credentials_prepare(c->target, buf_cstr(&url))
-                                        : diag_usage("the request URL is too long");
+    char *url = mem_printf("%s%s", c->target->url, r->path);
+    const enum exit_status status = credentials_prepare(c->target, url);
     if (status != EXIT_STATUS_OK) {
-        buf_finish(&url);
+        free(url);
         return status;
     }
-    c->url = buf_take(&url, NULL);
+    c->url = url;
     c->headers = make_headers(c, r);
     c->error[0] = '\0';
     authenticate(c);

@@ -2,14 +2,16 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "core/base/container.h"
+#include "core/base/mem.h"
 #include "core/base/time_units.h"
 #include "core/codec/json/json_access.h"
 #include "programs/cli/term/kind_names.h"
 
-enum { CELL_SIZE = 336, NAME_MAX_BYTES = 8192, COLUMNS = 13 };
+enum { CELL_SIZE = 336, COLUMNS = 13 };
 enum { ROUND_FROM = 100, KIB = 1024 };
 
 const char *stats_table_kind(const char *word)
@@ -88,15 +90,11 @@ static void add_bytes(struct table *t, double n, uint64_t seconds)
 
 static void add_name(struct table *t, const json_t *row)
 {
-    struct buf name;
     const struct str ns = json_text_member(row, "namespace");
     const struct str base_name = json_text_member(row, "name");
-    buf_init(&name, NAME_MAX_BYTES);
-    if (buf_addf(&name, "%.*s%s%.*s", STR_ARG(ns), ns.len > 0 ? "/" : "", STR_ARG(base_name)))
-        table_add(t, buf_str(&name));
-    else
-        table_add(t, base_name);
-    buf_finish(&name);
+    char *name = mem_printf("%.*s%s%.*s", STR_ARG(ns), ns.len > 0 ? "/" : "", STR_ARG(base_name));
+    table_add(t, str_of(name));
+    free(name);
 }
 
 void stats_table_add(struct table *t, const char *kind, const json_t *row, uint64_t seconds)

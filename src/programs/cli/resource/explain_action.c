@@ -1,5 +1,8 @@
 /* "dgate route explain": shows which route would serve a request, and why. */
+#include <stdlib.h>
+
 #include "core/base/container.h"
+#include "core/base/mem.h"
 #include "core/codec/http/http_head.h"
 #include "core/codec/json/json_access.h"
 #include "programs/cli/client/action.h"
@@ -65,12 +68,10 @@ static json_t *complete_url(const char *text)
 {
     const size_t scheme = strcspn(text, ":/?");
     const char *before = text[0] == '/' ? "http://localhost" : "http://";
-    struct buf b;
-    buf_init(&b, TEXT_MAX);
-    const bool ok =
-        buf_addf(&b, "%s%s", str_starts(str_of(text + scheme), STR("://")) ? "" : before, text);
-    json_t *url = json_text_string(ok ? buf_str(&b) : STR(""));
-    buf_finish(&b);
+    char *whole =
+        mem_printf("%s%s", str_starts(str_of(text + scheme), STR("://")) ? "" : before, text);
+    json_t *url = json_text_string(str_of(whole));
+    free(whole);
     return url;
 }
 

@@ -15,7 +15,7 @@
 
 #define SUFFIX ".yaml"
 
-enum { PATH_MAX_BYTES = 4096, NOT_FOUND = 127 };
+enum { NOT_FOUND = 127 };
 
 static const char *environment(const char *name, const char *fallback)
 {
@@ -32,12 +32,8 @@ static enum exit_status fail(const char *what)
 
 enum exit_status editor_open(struct editor *e, const char *name)
 {
-    struct buf path;
-    buf_init(&path, PATH_MAX_BYTES);
     *e = (struct editor){0};
-    if (!buf_addf(&path, "%s/dgate-%s-XXXXXX" SUFFIX, environment("TMPDIR", "/tmp"), name))
-        return diag_usage("$TMPDIR is too long");
-    char *file = buf_take(&path, NULL);
+    char *file = mem_printf("%s/dgate-%s-XXXXXX" SUFFIX, environment("TMPDIR", "/tmp"), name);
     const int fd = mkostemps(file, sizeof(SUFFIX) - 1, O_CLOEXEC); /* with mode 0600 */
     if (fd < 0) {
         const enum exit_status status = fail(file);

@@ -2,8 +2,10 @@
  * fallback authenticator. It also serves the callback and logout paths (oidc_login.c).
  */
 #include <assert.h>
+#include <stdlib.h>
 
 #include "config/model/policies/policies.h"
+#include "core/base/mem.h"
 #include "core/codec/http/cookie.h"
 #include "proxy/policies/auth/auth_state.h"
 #include "proxy/policies/auth/authenticator.h"
@@ -142,16 +144,12 @@ static const struct authenticator session_authenticator = {
 static void *create(const json_t *section, const struct policy_scope *scope)
 {
     struct oidc_config *c = oidc_config_create(section, scope->ns_name);
-    struct buf challenge;
-    buf_init(&challenge, POLICIES_STRING_MAX);
     /* Scripts cannot follow the redirect to the provider, so the challenge names the login path. */
-    const bool fits =
-        buf_addf(&challenge, "Login realm=\"dgate\", uri=\"%.*s\"", STR_ARG(c->callback));
-    assert(fits);
+    char *challenge = mem_printf("Login realm=\"dgate\", uri=\"%.*s\"", STR_ARG(c->callback));
     static_assert(POLICY_ID_AUTH < POLICY_ID_OIDC, "the auth config must exist already");
     auth_config_set_fallback(scope->policy->configs[POLICY_ID_AUTH], &session_authenticator,
-                             buf_str(&challenge));
-    buf_finish(&challenge);
+                             str_of(challenge));
+    free(challenge);
     return c;
 }
 

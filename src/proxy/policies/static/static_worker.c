@@ -1,7 +1,6 @@
 #include "proxy/policies/static/static_worker.h"
 
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "config/file/keys/static_dirs.h"
@@ -34,11 +33,9 @@ static void start(struct static_worker *w, const struct proxy *p)
 {
     const struct proxy_options *o = &p->options;
     struct model_strings paths = {0};
-    char data_file[PATH_MAX];
     static_dirs_private_paths(o->config, &paths);
-    (void)snprintf(data_file, sizeof(data_file), "%s/data.mdb", o->store_dir);
     vec_push(&paths, mem_strdup(o->store_dir));
-    vec_push(&paths, mem_strdup(data_file));
+    vec_push(&paths, mem_printf("%s/data.mdb", o->store_dir));
     w->private = static_private_create(&paths);
     static_cache_init(&w->cache, (size_t)o->config->limits.static_cache_bytes);
     w->large =

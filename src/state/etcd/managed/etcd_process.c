@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "core/base/backoff.h"
-#include "core/base/buf.h"
 #include "core/base/container.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
@@ -24,7 +23,6 @@
 #include "state/etcd/managed/etcd_output.h"
 
 enum {
-    ARGUMENT_MAX = 64 * 1024,
     PAUSE_MS = 500,
     PAUSE_MAX_MS = 10000,
     FAILING_PAUSE_MS = 8 * PAUSE_MS, /* after three exits */
@@ -63,14 +61,10 @@ static void add(struct etcd_process *p, const char *fmt, ...) __attribute__((for
 
 static void add(struct etcd_process *p, const char *fmt, ...)
 {
-    struct buf text;
     va_list args;
-    buf_init(&text, ARGUMENT_MAX);
     va_start(args, fmt);
-    (void)!buf_vaddf(&text, fmt, args); /* hosts and names are shorter than the limit */
+    vec_push(&p->args, mem_vprintf(fmt, args));
     va_end(args);
-    vec_push(&p->args, buf_take(&text, NULL));
-    buf_finish(&text);
 }
 
 /* etcd binds only to IP addresses, so a host name listens on all interfaces. */

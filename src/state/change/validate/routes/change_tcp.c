@@ -1,6 +1,7 @@
 #include "state/change/validate/routes/change_tcp.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "config/model/model_listener.h"
@@ -112,13 +113,10 @@ static void on_problem(void *user, const char *field, const char *text)
 static void claim(struct check *c, const struct model_route *route, const struct change_part *part,
                   const char *listener, const char *host)
 {
-    enum { KEY_MAX = 8192 };
-    struct buf key;
-    buf_init(&key, KEY_MAX);
-    (void)!buf_addf(&key, "%s\n%s\n%s", listener, host, route->match.order);
-    struct entry *e = find(&c->claims, buf_str(&key));
+    char *key = mem_printf("%s\n%s\n%s", listener, host, route->match.order);
+    struct entry *e = find(&c->claims, str_of(key));
     if (e == NULL) {
-        e = add(&c->claims, buf_str(&key));
+        e = add(&c->claims, str_of(key));
         e->route = route->name;
         e->part = part;
     } else if (part != NULL || e->part != NULL) {
@@ -128,7 +126,7 @@ static void claim(struct check *c, const struct model_route *route, const struct
             part != NULL ? e->route : route->name, host[0] != '\0' ? host : "all connections",
             listener);
     }
-    buf_finish(&key);
+    free(key);
 }
 
 static const struct model_route *route_of(struct check *c, const struct change_view_item *item)
