@@ -121,7 +121,7 @@ activate() {
     mv -f "$folder/current" "$releases/" # one rename switches all programs
     say "Installed DGate $version in $bin."
     [ -n "$previous" ] || return 0
-    say "To upgrade a running server, send it SIGUSR2. Once it logs \"upgraded from\" and \"dgate version\" shows the new server, you can delete $releases/${previous%/*}."
+    say "To upgrade a running server, send it SIGUSR2; if it is older than 0.3.0, stop and start it. Once it logs \"upgraded from\" or has restarted, and \"dgate version\" shows the new server, you can delete $releases/${previous%/*}."
 }
 
 parse_arguments "$@"

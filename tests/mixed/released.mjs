@@ -30,7 +30,7 @@ export async function startReleased(commit, start) {
 }
 
 // Replaces the released program with this build, or with the tarball beside INSTALL_SCRIPT.
-async function install(dir) {
+export async function install(dir) {
     const program = programIn(dir);
     if (process.env.INSTALL_SCRIPT === undefined) {
         copyFileSync(SERVER, `${program}.new`);

@@ -190,6 +190,7 @@ void cluster_join_etcd(struct cluster *c)
 {
     c->join = etcd_join_start(&(struct etcd_join_options){.loop = c->options.loop,
                                                           .client = c->client,
+                                                          .cluster = str_of(c->config->name),
                                                           .name = str_of(c->node),
                                                           .peer_url = str_of(c->peer_url),
                                                           .was_member = c->is_rejoining,

@@ -269,16 +269,17 @@ static void log_status(const struct shared_log *log, struct shared_log_status *r
 {
     const struct etcd_log *l = etcd_log_of_const(log);
     const uint64_t before = l->snapshot.total;
-    *ret =
-        (struct shared_log_status){.writable = l->writable,
-                                   .is_full = l->writable && l->space.is_full,
-                                   .is_unverified = etcd_watch_is_unverified(l->follow),
-                                   .is_duplicate = etcd_nodes_is_duplicate(l->nodes),
-                                   .is_coordinator = etcd_nodes_is_coordinator(l->nodes),
-                                   .bytes = l->total > before ? l->total - before : 0,
-                                   .last = l->last,
-                                   .term = l->term,
-                                   .leader = l->writable ? etcd_leader_name(l->leader) : STR("")};
+    *ret = (struct shared_log_status){
+        .writable = l->writable,
+        .is_full = l->writable && l->space.is_full,
+        .is_unverified = etcd_watch_is_unverified(l->follow),
+        .is_duplicate = etcd_nodes_is_duplicate(l->nodes),
+        .outdated_node = l->writable ? etcd_nodes_outdated(l->nodes) : NULL,
+        .is_coordinator = etcd_nodes_is_coordinator(l->nodes),
+        .bytes = l->total > before ? l->total - before : 0,
+        .last = l->last,
+        .term = l->term,
+        .leader = l->writable ? etcd_leader_name(l->leader) : STR("")};
 }
 
 static void log_each_node(const struct shared_log *log,

@@ -3,12 +3,14 @@
  * that it took it from knows that another node had its id first, and yields. */
 #include "state/etcd/etcd_nodes.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "core/base/mem.h"
 #include "core/base/vec.h"
 #include "state/etcd/etcd_client.h"
 #include "state/etcd/etcd_keys.h"
+#include "state/replication/node_formats.h"
 
 enum { MISSES_MAX = 2, YIELD_POLLS = 4 };
 enum { LEASE_S = 5, TIMEOUT_MS = 3000, LEAVE_MS = 300, REQUEST_MAX = 64 * 1024 };
@@ -36,6 +38,8 @@ struct etcd_nodes {
     uint64_t taken_at;     /* etcd's revision at the first registration */
     unsigned misses;       /* consecutive polls in which the key was not under this node's lease */
     bool is_duplicate;
+    bool is_admitted;    /* an update has shown no outdated node */
+    struct err outdated; /* of the last update, until then */
     struct all {
         VEC_OF(struct node);
     } all;
@@ -56,11 +60,13 @@ struct etcd_nodes *etcd_nodes_create(struct etcd_client *client, const struct et
                                      struct str node_id, bool yields)
 {
     struct etcd_nodes *n = mem_alloc(sizeof(*n));
+    char description[32]; /* until etcd_nodes_describe() */
+    (void)snprintf(description, sizeof(description), "{\"format\":%d}", NODE_FORMATS_LAST_RELEASE);
     *n = (struct etcd_nodes){.client = client,
                              .keys = keys,
                              .yields = yields,
                              .own_id = mem_dup(node_id.p, node_id.len),
-                             .description = mem_strdup("{}")};
+                             .description = mem_strdup(description)};
     return n;
 }
 
@@ -165,7 +171,7 @@ void etcd_nodes_tick(struct etcd_nodes *n)
         send_request(n, ETCD_GRANT, &message, TIMEOUT_MS, on_lease);
     } else if (!n->is_registered && !n->is_duplicate) {
         register_node(n, &message);
-    } else if (n->is_vacant && !n->is_ineligible && !n->is_duplicate &&
+    } else if (n->is_vacant && n->is_admitted && !n->is_ineligible && !n->is_duplicate &&
                (!n->yields || n->vacant_polls > YIELD_POLLS)) {
         campaign(n, &message);
     } else {
@@ -207,20 +213,45 @@ static bool same(const struct all *a, const struct all *b)
     return true;
 }
 
+/* Returns an empty string for the key of anything else. */
+static struct str node_id_of(const struct etcd_keys *keys, struct str key)
+{
+    const struct str folder = STR("nodes/");
+    const struct str name = etcd_keys_strip_prefix(keys, key);
+    return str_starts(name, folder) ? str_skip(name, folder.len) : STR("");
+}
+
 static struct all read_nodes(const struct etcd_nodes *n, struct str rest)
 {
-    const struct str begin = STR("nodes/");
     struct etcd_pair pair;
     struct all all = {0};
     while (etcd_message_next_pair(&rest, &pair)) {
-        const struct str key = etcd_keys_strip_prefix(n->keys, pair.key);
-        if (!str_starts(key, begin))
+        const struct str id = node_id_of(n->keys, pair.key);
+        if (id.len == 0)
             continue;
-        const struct node node = {.id = mem_dup(key.p + begin.len, key.len - begin.len),
+        const struct node node = {.id = mem_dup(id.p, id.len),
                                   .description = mem_dup(pair.value.p, pair.value.len)};
         vec_push(&all, node);
     }
     return all;
+}
+
+enum err_code etcd_nodes_check_formats(const struct etcd_keys *keys, struct str own_id,
+                                       struct str nodes, struct err *e)
+{
+    struct etcd_pair pair;
+    enum err_code code = ERR_OK;
+    while (code == ERR_OK && etcd_message_next_pair(&nodes, &pair)) {
+        const struct str id = node_id_of(keys, pair.key);
+        if (id.len > 0 && !str_eq(id, own_id))
+            code = node_formats_check(&(struct shared_log_node){id, pair.value}, e);
+    }
+    return code;
+}
+
+const struct err *etcd_nodes_outdated(const struct etcd_nodes *n)
+{
+    return !n->is_admitted && n->outdated.code != ERR_OK ? &n->outdated : NULL;
 }
 
 /* Returns true if is_duplicate has changed. */
@@ -253,6 +284,8 @@ bool etcd_nodes_update(struct etcd_nodes *n, struct str chosen, struct str nodes
     const bool is_coordinator = exists && n->lease != 0 && pair.lease == n->lease;
     const bool changed =
         check_own_key(n, nodes) || is_coordinator != n->is_coordinator || !same(&all, &n->all);
+    n->is_admitted = n->is_admitted || etcd_nodes_check_formats(n->keys, str_of(n->own_id), nodes,
+                                                                &n->outdated) == ERR_OK;
     n->is_vacant = !exists;
     n->vacant_polls = exists ? 0 : n->vacant_polls + 1;
     n->is_coordinator = is_coordinator;

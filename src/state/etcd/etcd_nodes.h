@@ -23,6 +23,15 @@ void etcd_nodes_set_eligible(struct etcd_nodes *n, bool is_eligible);
 /* Returns true while another live node has this node's id, and had it first. */
 bool etcd_nodes_is_duplicate(const struct etcd_nodes *n);
 
+/* Checks all nodes but own_id in a range of "nodes/" with node_formats_check(). */
+enum err_code etcd_nodes_check_formats(const struct etcd_keys *keys, struct str own_id,
+                                       struct str nodes, struct err *e)
+    __attribute__((warn_unused_result));
+
+/* Returns the result of that check if it has failed at every update, and otherwise NULL. Such a node
+ * does not become the coordinator. An old node that starts later does not stop this one. */
+const struct err *etcd_nodes_outdated(const struct etcd_nodes *n);
+
 /* Call once a second: keeps the lease alive. */
 void etcd_nodes_tick(struct etcd_nodes *n);
 

@@ -8,6 +8,19 @@
 
 enum { LEGACY_FORMAT = 3 }; /* of versions that publish no node description */
 
+enum err_code node_formats_check(const struct shared_log_node *n, struct err *e)
+{
+    json_t *description = json_text_parse(n->description, NULL);
+    const json_int_t stated = json_get_int(description, "format");
+    json_decref(description);
+    if (stated >= NODE_FORMATS_LAST_RELEASE)
+        return ERR_OK;
+    return err_set(e, ERR_UNAVAILABLE,
+                   "node \"%.*s\" is older than 0.3.0, too old for a rolling upgrade: stop all "
+                   "nodes, then start all with this version",
+                   STR_ARG(n->id));
+}
+
 void node_formats_finish(struct node_formats *f)
 {
     for (size_t i = 0; i < f->n; i++)

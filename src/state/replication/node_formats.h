@@ -10,7 +10,15 @@
 #include "core/base/vec.h"
 #include "state/replication/shared_log.h"
 
-enum { NODE_FORMATS_GRACE_MS = 30000 };
+enum {
+    NODE_FORMATS_GRACE_MS = 30000,
+    NODE_FORMATS_LAST_RELEASE = 16, /* its STORE_FORMAT */
+};
+
+/* Returns UNAVAILABLE, with advice, if n is older than the last release, or states no format. A
+ * node does not start beside such a node. */
+enum err_code node_formats_check(const struct shared_log_node *n, struct err *e)
+    __attribute__((warn_unused_result));
 
 struct node_formats_node {
     char *id;

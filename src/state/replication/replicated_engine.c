@@ -77,7 +77,8 @@ struct replicated {
     struct err problem; /* OK: none */
     bool is_diverged;
     bool is_duplicate;
-    bool is_outnumbered; /* by diverged nodes */
+    bool is_outnumbered;      /* by diverged nodes */
+    struct err outdated_node; /* OK: none; see struct shared_log_status */
     struct timeout retry;
     struct timeout sweep;
     struct stage_sweep stages;
@@ -119,11 +120,19 @@ static void follow(struct replicated *r);
 
 /* --- failures --- */
 
+/* Returns why this node must stay out of the cluster although it can follow the log, or NULL. */
+static const struct err *exclusion_of(const struct replicated *r)
+{
+    if (r->outdated_node.code != ERR_OK)
+        return &r->outdated_node;
+    return r->is_duplicate ? &DUPLICATE : NULL;
+}
+
 static void update_rejection(struct replicated *r)
 {
     const struct err *own = r->is_outnumbered ? &OUTNUMBERED : NULL;
     if (r->problem.code == ERR_OK)
-        proposal_queue_set_rejection(r->queue, r->is_duplicate ? &DUPLICATE : own);
+        proposal_queue_set_rejection(r->queue, exclusion_of(r) != NULL ? exclusion_of(r) : own);
 }
 
 static void fail(struct replicated *r, const struct err *e)
@@ -158,6 +167,14 @@ static void set_duplicate(struct replicated *r, bool is_duplicate)
     if (is_duplicate && !r->is_duplicate)
         log_error("cluster", "%s", DUPLICATE.msg);
     r->is_duplicate = is_duplicate;
+    update_rejection(r);
+}
+
+static void set_outdated_node(struct replicated *r, const struct err *e)
+{
+    if (e != NULL && strcmp(r->outdated_node.msg, e->msg) != 0)
+        log_warn("cluster", "waiting to start: %s", e->msg);
+    r->outdated_node = e != NULL ? *e : (struct err){0};
     update_rejection(r);
 }
 
@@ -569,6 +586,7 @@ static void on_changed(void *user)
     if (r->is_diverged && r->is_following && !status.is_unverified)
         recover(r); /* the right log is back */
     set_duplicate(r, status.is_duplicate);
+    set_outdated_node(r, status.outdated_node);
     node_formats_begin(&r->formats, loop_now_ms(r->loop));
     replicated_engine_each_node(&r->engine, node_formats_add, &r->formats);
     proposal_queue_on_changed(r->queue);
@@ -584,8 +602,9 @@ static void replicated_propose(struct engine *g, const struct engine_proposal *p
                                engine_done_fn done, void *user)
 {
     struct replicated *r = container_of(g, struct replicated, engine);
-    const bool is_cure = r->is_outnumbered && !r->is_duplicate && r->problem.code == ERR_OK &&
-                         p->op_count == 1 && p->ops[0].table == STORE_META &&
+    const bool is_cure = r->is_outnumbered && exclusion_of(r) == NULL &&
+                         r->problem.code == ERR_OK && p->op_count == 1 &&
+                         p->ops[0].table == STORE_META &&
                          str_eq(p->ops[0].key, LINEAGE_RECOVERY_KEY);
     if (is_cure)
         proposal_queue_set_rejection(r->queue, NULL);
@@ -608,12 +627,13 @@ static bool replicated_barrier(struct engine *g, engine_done_fn done, void *user
 void replicated_engine_status_get(const struct engine *g, struct replicated_engine_status *ret)
 {
     const struct replicated *r = (const void *)g;
+    const struct err *exclusion = exclusion_of(r);
     *ret = (struct replicated_engine_status){
         .is_failing = r->problem.code != ERR_OK && !r->is_diverged,
         .is_diverged = r->is_diverged,
-        .is_excluded = r->is_duplicate || r->loading.is_left_behind,
+        .is_excluded = exclusion != NULL || r->loading.is_left_behind,
         .position = r->position,
-        .problem = r->is_duplicate ? DUPLICATE.msg : r->problem.msg};
+        .problem = exclusion != NULL ? exclusion->msg : r->problem.msg};
     if (r->log != NULL)
         shared_log_status(r->log, &ret->log);
     ret->is_following = r->is_following && ret->problem[0] == '\0' && !ret->log.is_unverified;

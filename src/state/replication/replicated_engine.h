@@ -46,7 +46,7 @@ struct replicated_engine_status {
     bool is_diverged;    /* it has changes that the log lacks, and waits for a recovery */
     bool is_outnumbered; /* it follows, but rejects changes: half of the nodes have diverged */
     uint64_t recovery;   /* of a diverged node: the number of its last recovery */
-    bool is_excluded;    /* its state or its id is not the cluster's, so it should get no traffic */
+    bool is_excluded;    /* its state, id or version does not fit: it should get no traffic */
     struct shared_log_position position; /* applied up to here */
     const char *problem; /* why it is not following, or ""; valid until the next loop iteration */
     struct shared_log_status log;

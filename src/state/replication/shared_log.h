@@ -73,6 +73,9 @@ struct shared_log_status {
     bool is_full;       /* but it rejects appends for lack of space; a few seconds late */
     bool is_unverified; /* the followed position is not known to be in this log */
     bool is_duplicate;  /* another live node had this node's id first */
+    /* Not NULL while this node, since its start, has seen a live node that node_formats_check()
+     * rejects. Valid until the next event. */
+    const struct err *outdated_node;
     /* This node is the coordinator, which runs singleton tasks such as snapshots and sweeps. Two
      * nodes may be for a moment. */
     bool is_coordinator;

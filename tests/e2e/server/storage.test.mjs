@@ -220,7 +220,7 @@ test('SIGUSR2 refuses a program that does not know all that is stored', async ()
         await withGateway({ workers: 1 }, async (gateway) => {
             await gateway.put('service', { name: 'newer', urls: ['http://127.0.0.1:1'], hideVia: true });
             // As the first release answers.
-            writeFileSync(`${program}.new`, '#!/bin/sh\n[ "$1" = --check ] || echo dgate-upgrade 1 1 0.1.0\n', { mode: 0o755 });
+            writeFileSync(`${program}.new`, '#!/bin/sh\n[ "$1" = --check ] || echo dgate-upgrade 1 2 0.1.0\n', { mode: 0o755 });
             renameSync(`${program}.new`, program);
             gateway.child.kill('SIGUSR2');
             await until('it is refused', () => /upgrade failed, .*does not support some stored resources: see service default\/newer\n/.test(gateway.log));

@@ -83,7 +83,7 @@ test('SIGUSR2 refuses a version that needs the removed folder', async (t) => {
     t.after(() => gateway.remove());
     await gateway.start();
     DAMAGES['is removed'](folderOf(gateway));
-    writeFileSync(`${program}.new`, '#!/bin/sh\n[ "$1" = --check ] || printf "dgate-upgrade 1 1 0.1.0\\nstore-format 99\\n"\n', { mode: 0o755 });
+    writeFileSync(`${program}.new`, '#!/bin/sh\n[ "$1" = --check ] || printf "dgate-upgrade 1 2 0.1.0\\nstore-format 99\\n"\n', { mode: 0o755 });
     renameSync(`${program}.new`, program);
     await signalAndWait(gateway, 'SIGUSR2', /upgrade failed, .*dgate-view-\w+, which was removed or replaced: a restart is needed/);
     await writeAndCheck(gateway, [], 'after');

@@ -17,7 +17,7 @@ static void on_timer(struct timeout *t)
     replicated_engine_status_get(c->engine, &status);
     engine_status_get(c->engine, &engine);
     const uint64_t now = loop_now_ms(t->loop);
-    if (engine.writable)
+    if (engine.writable || status.log.outdated_node != NULL)
         c->quorum_seen_ms = now;
     if (!c->has_goal && engine.writable) { /* fixed goal: a busy log is always ahead */
         c->has_goal = true;

@@ -26,7 +26,8 @@ struct cluster_catch_up {
  *   that the next node can be stopped safely; or
  * - after ten seconds without a quorum, if the store has a state to serve. A node that has
  *   never caught up has none, and keeps waiting; or
- * - as soon as it turns out to be ahead of the log. */
+ * - as soon as it turns out to be ahead of the log.
+ * Beside a live node that is too old (state/replication/node_formats.h), it keeps waiting. */
 void cluster_catch_up_start(struct cluster_catch_up *c, struct loop *loop);
 void cluster_catch_up_stop(struct cluster_catch_up *c); /* c may be zeroed */
 

@@ -8,8 +8,9 @@
 #include "process/sockets.h"
 #include "process/storage_dir.h"
 
-/* The oldest format that this version reads, and the one that it writes. */
-enum { HANDOVER_OLDEST = 1, HANDOVER_VERSION = 1 };
+/* The oldest format that this version reads, and the one that it writes. Each release raises both,
+ * so that it takes over only from the last one, and is not downgraded while it runs. */
+enum { HANDOVER_OLDEST = 1, HANDOVER_VERSION = 2 };
 
 /* A child process. */
 struct handover_process {

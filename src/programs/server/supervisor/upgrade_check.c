@@ -106,10 +106,23 @@ char *upgrade_check_find_program(const char *argv0)
 static const char STORE_LINE[] = "store-format ";
 static const char FILES_LINE[] = "\nstore-files\n";
 
+/* UNTIL 0.4: 0.3.0 writes handover format 1, like all releases before it. But only its
+ * create_output() makes a file of FILE_MAX bytes; theirs has 16 KiB. The caller's executable cannot
+ * tell: it is unreadable after setcap, and does not start without its libraries. */
+static bool is_called_by_last_release(void)
+{
+    struct stat output = {0};
+    return fcntl(STDOUT_FILENO, F_GET_SEALS) > 0 && fstat(STDOUT_FILENO, &output) == 0 &&
+           output.st_size == FILE_MAX;
+}
+
 void upgrade_check_print_version(void)
 {
-    (void)printf("dgate-upgrade %d %d %s\n%s%d%s", HANDOVER_OLDEST, HANDOVER_VERSION,
-                 version_text(), STORE_LINE, STORE_FORMAT, FILES_LINE);
+    const int oldest = is_called_by_last_release() ? HANDOVER_OLDEST : HANDOVER_VERSION;
+    (void)printf("dgate-upgrade %d %d %s\n%s%d%s", oldest, HANDOVER_VERSION, version_text(),
+                 STORE_LINE, STORE_FORMAT, FILES_LINE);
+    (void)puts("SIGUSR2 upgrades only from 0.3.0 or later. Stop an older "
+               "server and start it again. In a cluster, stop all nodes, then start all.");
 }
 
 /* The child's stdout and stderr share this file offset, so it equals the output length. */

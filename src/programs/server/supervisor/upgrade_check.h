@@ -35,7 +35,7 @@ void upgrade_check_cancel(struct upgrade_check *c);
 
 /* Prints the output of --upgrade-version: the readable handover formats
  * (programs/server/supervisor/handover.h) and the version, then a line with the newest readable
- * store format, then one that says that it inherits the store's files. */
+ * store format. The last line is for the operator: a server that is rejected logs the output. */
 void upgrade_check_print_version(void);
 
 #endif

@@ -10,6 +10,8 @@
 #include "core/io/timeout.h"
 #include "state/etcd/etcd_binary.h"
 #include "state/etcd/etcd_client.h"
+#include "state/etcd/etcd_keys.h"
+#include "state/etcd/etcd_nodes.h"
 #include "state/etcd/managed/etcd_cluster_version.h"
 
 enum { TIMEOUT_MS = 5000, PAUSE_MS = 500, TEXT_MAX = 64 * 1024 };
@@ -21,6 +23,8 @@ struct etcd_join {
     struct etcd_request *request;
     struct etcd_cluster_version *version; /* the request for it */
     bool version_fits;
+    struct etcd_keys keys;
+    bool nodes_fit;
     uint64_t
         silent; /* the member with this node's name and another address, if it did not respond */
     uint64_t probed;
@@ -195,12 +199,43 @@ static void on_version(void *user, unsigned minor, const struct err *why)
     }
 }
 
+static void on_nodes(void *user, const struct etcd_response *a)
+{
+    struct etcd_join *j = user;
+    struct etcd_range_response nodes;
+    struct err e = a->error;
+    j->request = NULL;
+    j->nodes_fit = e.code == ERR_OK && etcd_message_read_range(a->message, &nodes) &&
+                   etcd_nodes_check_formats(&j->keys, str_of(j->name), nodes.rest, &e) == ERR_OK;
+    if (j->nodes_fit)
+        timeout_set(&j->timer, 0);
+    else
+        retry(j, &e);
+}
+
+static void request_nodes(struct etcd_join *j)
+{
+    struct etcd_key key;
+    struct etcd_key end;
+    struct buf message;
+    const struct str prefix = etcd_keys_format(&j->keys, &key, "nodes/");
+    buf_init(&message, TEXT_MAX);
+    etcd_message_range(
+        &message,
+        &(struct etcd_range){.key = prefix, .end = etcd_message_prefix_end(prefix, end.text)});
+    send_request(j, ETCD_RANGE, &message, on_nodes);
+}
+
 static void on_timer(struct timeout *t)
 {
     struct etcd_join *j = container_of(t, struct etcd_join, timer);
     struct buf none;
     if (!j->version_fits) {
         j->version = etcd_cluster_version_get(j->options.loop, j->options.client, on_version, j);
+        return;
+    }
+    if (!j->nodes_fit) {
+        request_nodes(j);
         return;
     }
     buf_init(&none, 1);
@@ -213,6 +248,7 @@ struct etcd_join *etcd_join_start(const struct etcd_join_options *options)
     j->options = *options;
     j->name = mem_dup(options->name.p, options->name.len);
     j->peer_url = mem_dup(options->peer_url.p, options->peer_url.len);
+    etcd_keys_init(&j->keys, options->cluster);
     timeout_init(&j->timer, options->loop, on_timer);
     timeout_set(&j->timer, 0);
     return j;

@@ -1,5 +1,6 @@
 /* etcd join: adds this node as a learner to a running etcd cluster. It is promoted to a voter once
- * it has caught up (etcd_members.h). */
+ * it has caught up (etcd_members.h). It waits while a node is too old (node_formats.h): a member that
+ * is stopped again would count against the quorum. */
 #ifndef STATE_ETCD_MANAGED_ETCD_JOIN_H
 #define STATE_ETCD_MANAGED_ETCD_JOIN_H
 
@@ -14,6 +15,7 @@ struct loop;
 struct etcd_join_options {
     struct loop *loop;
     struct etcd_client *client; /* connected to the existing cluster; borrowed */
+    struct str cluster;         /* cluster.name */
     struct str name;
     bool was_member; /* a member with its name is replaced, wherever it is, unless it responds */
     struct str peer_url;

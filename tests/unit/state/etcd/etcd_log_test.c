@@ -293,16 +293,16 @@ static void test_node_list_and_coordinator(void **state)
     struct node *a = &nodes[0];
     struct node *b = &nodes[1];
     open_node(a, "nodes", "a");
-    shared_log_describe(a->log, STR("{\"is\":1}"));
+    shared_log_describe(a->log, STR("{\"format\":16,\"is\":1}"));
     until(status(a).is_coordinator);
     open_node(b, "nodes", "b");
-    shared_log_describe(b->log, STR("{\"is\":2}"));
-    until(lists_nodes(a, "a={\"is\":1} b={\"is\":2} ") &&
-          lists_nodes(b, "a={\"is\":1} b={\"is\":2} "));
+    shared_log_describe(b->log, STR("{\"format\":16,\"is\":2}"));
+    until(lists_nodes(a, "a={\"format\":16,\"is\":1} b={\"format\":16,\"is\":2} ") &&
+          lists_nodes(b, "a={\"format\":16,\"is\":1} b={\"format\":16,\"is\":2} "));
     until(str_eq(status(b).leader, STR("default")) && status(b).term > 0);
     assert_false(status(b).is_coordinator);
     close_node(a);
-    until(status(b).is_coordinator && lists_nodes(b, "b={\"is\":2} "));
+    until(status(b).is_coordinator && lists_nodes(b, "b={\"format\":16,\"is\":2} "));
     close_node(b);
 }
 

@@ -93,7 +93,7 @@ static void test_rejects_invalid_data(void **state)
         const char *why;
     } cases[] = {{"", ""},
                  {"{}", "format"},
-                 {future, "format 2"},
+                 {future, "format 3"},
                  {foreign, "another process"},
                  {bare, "incomplete"}};
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {

@@ -1,5 +1,7 @@
+#include <fcntl.h>
 #include <limits.h>
 #include <linux/close_range.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 
 #include "core/io/peer.h"
@@ -45,14 +47,15 @@ static void test_scripts(void **state)
         {"#!/bin/sh\n[ $1 = --check ] && [ \"$2 $3\" = '-c a file' ] || echo dgate-upgrade 1 3 "
          "9.9\n",
          NULL},
-        {"#!/bin/sh\necho dgate-upgrade 2 3 9.9\n", "(9.9) cannot take over"},
+        {"#!/bin/sh\necho dgate-upgrade 3 4 9.9\n", "(9.9) cannot take over"},
+        {"#!/bin/sh\necho dgate-upgrade 1 1 0.3.0\n", "(0.3.0) cannot take over"},
         {"#!/bin/sh\necho dgate-upgrade 0 0 9.9\n", "does not report"},
         {"#!/bin/sh\necho dgate-upgrade 1 1\n", "does not report"},
         {"#!/bin/sh\necho something else\n", "does not report"},
         {"#!/bin/sh\nexit 0\n", "does not report"},
         {"#!/bin/sh\nexit 3\n", "--upgrade-version ended with exit status 3"},
         {"#!/bin/sh\nkill -15 $$\n", "--upgrade-version ended with signal 15"},
-        {"#!/bin/sh\n[ $1 = --check ] && exit 4\necho dgate-upgrade 1 1 9.9\n",
+        {"#!/bin/sh\n[ $1 = --check ] && exit 4\necho dgate-upgrade 1 2 9.9\n",
          "--check ended with exit status 4"},
         /* Excess output is truncated, and the check fails. */
         {"#!/bin/sh\nhead -c 1000000 /dev/zero\nexit 5\n", "exit status 5"},
@@ -81,12 +84,12 @@ static void test_store_format(void **state)
         uint64_t format; /* of the store */
         const char *why;
     } cases[] = {
-        {"#!/bin/sh\necho dgate-upgrade 1 1 9.9\n", 1, NULL},
-        {"#!/bin/sh\necho dgate-upgrade 1 1 9.9\n", 2,
+        {"#!/bin/sh\necho dgate-upgrade 1 2 9.9\n", 1, NULL},
+        {"#!/bin/sh\necho dgate-upgrade 1 2 9.9\n", 2,
          "(9.9): this version does not support some stored resources: see service default/new"},
-        {"#!/bin/sh\necho dgate-upgrade 1 1 9.9\necho store-format 1\n", 2, "service default/new"},
-        {"#!/bin/sh\necho dgate-upgrade 1 1 9.9\necho store-format 2\n", 2, NULL},
-        {"#!/bin/sh\necho dgate-upgrade 1 1 9.9\necho store-format 12\n", 2, NULL},
+        {"#!/bin/sh\necho dgate-upgrade 1 2 9.9\necho store-format 1\n", 2, "service default/new"},
+        {"#!/bin/sh\necho dgate-upgrade 1 2 9.9\necho store-format 2\n", 2, NULL},
+        {"#!/bin/sh\necho dgate-upgrade 1 2 9.9\necho store-format 12\n", 2, NULL},
     };
     enum { MAP = 1024 * 1024 };
     char stored[STORE_TEMP_SIZE];
@@ -116,6 +119,37 @@ static void test_store_format(void **state)
             fail_msg("%zu: %s", i, o.e.msg);
     }
     store_temp_remove(stored);
+}
+
+/* UNTIL 0.4: only 0.3.0 is offered handover format 1. Each release passes a sealed memfd. */
+static void test_recognizes_the_last_release(void **state)
+{
+    (void)state;
+    static const struct {
+        off_t size;
+        int seals;
+        const char *start;
+    } cases[] = {
+        {(off_t)1024 * 1024, F_SEAL_GROW, "dgate-upgrade 1 2 "}, /* 0.3.0 */
+        {(off_t)16 * 1024, F_SEAL_GROW, "dgate-upgrade 2 2 "},   /* all earlier releases */
+        {(off_t)1024 * 1024, 0, "dgate-upgrade 2 2 "},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        char text[512] = "";
+        const int output = memfd_create("output", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+        const int saved = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
+        assert_int_equal(ftruncate(output, cases[i].size), 0);
+        assert_int_equal(fcntl(output, F_ADD_SEALS, cases[i].seals), 0);
+        (void)fflush(stdout);
+        (void)dup2(output, STDOUT_FILENO);
+        upgrade_check_print_version();
+        (void)fflush(stdout);
+        (void)dup2(saved, STDOUT_FILENO);
+        assert_true(pread(output, text, sizeof(text) - 1, 0) > 0);
+        assert_true(str_starts(str_of(text), str_of(cases[i].start)));
+        (void)close(output);
+        (void)close(saved);
+    }
 }
 
 static void test_cancel(void **state)
@@ -188,10 +222,8 @@ int main(void)
     (void)close_range(STDERR_FILENO + 1, UINT_MAX, CLOSE_RANGE_CLOEXEC);
     const struct CMUnitTest tests[] = {
 #define T(name) cmocka_unit_test_setup_teardown(name, peer_loop_setup, peer_loop_teardown)
-        T(test_scripts),
-        T(test_store_format),
-        T(test_cancel),
-        T(test_finds_the_binary),
+        T(test_scripts), T(test_store_format),     T(test_recognizes_the_last_release),
+        T(test_cancel),  T(test_finds_the_binary),
 #undef T
     };
     return cmocka_run_group_tests(tests, make_dir, remove_dir);

@@ -126,6 +126,7 @@ static void join(struct node *n, const char *name)
 {
     initial_cluster = NULL;
     (void)etcd_join_start(&(struct etcd_join_options){.loop = loop,
+                                                      .cluster = STR("test"),
                                                       .client = n->client,
                                                       .name = str_of(name),
                                                       .peer_url = str_of(n->peer_url),
