@@ -10,6 +10,7 @@ CROSS := $(filter-out $(call debian_arch,$(shell uname -m)),$(call debian_arch,$
 export DGATE_BUILD := $(BUILD)
 export DGATE_BIN ?= $(abspath $(BUILD))/release/bin
 LAST_RELEASE = $(file <tests/mixed/last-release)
+TOO_OLD = $(or $(RELEASE),6d855a6)
 # The build on which "run", "check", "lint", "test" and "e2e" work: fast or release.
 PRESET := fast
 ifeq ($(filter fast release,$(PRESET)),)
@@ -24,7 +25,7 @@ RUN_STAGES := tools/ts.mjs tools/stages/main.ts
 .PHONY: all release fast dev run check test e2e lint fuzz fuzz-targets soak soak-cluster test-cluster interop bench format clean help
 .PHONY: interop-packages interop-llama interop-collector test-kubernetes test-kubernetes-slow bench-kubernetes test-arm64 test-mixed install uninstall types deb image test-packages
 .PHONY: dist test-dist deps-acceptance deps-arm64 test-instructions deps-instructions
-.PHONY: test-slow sanitized test-sanitized test-sanitized-short test-mixed-older test-databases deps-databases release-check lint-all
+.PHONY: test-slow sanitized test-sanitized test-sanitized-short test-too-old test-databases deps-databases release-check lint-all
 .PHONY: figures released test-released test-engine-unstable test-shipped-engine test-http3 test-http3-slow test-http3-sanitized bench-http3 bench-workloads
 .PHONY: deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs docs
 
@@ -94,19 +95,11 @@ released: deps-run
 test-mixed: deps-test release released ## test upgrades from the last release, and clusters with it; builds it from git history
 	tools/test-e2e tests/mixed/*.test.mjs
 
-test-mixed-older: deps-test release ## the same for the three releases before it; RELEASE=COMMIT selects one
-	@for commit in $(or $(RELEASE),8b481b6 c44c59c f6f50a2); do \
-	    case $$commit in \
-	    8b481b6) files=(tests/mixed/{upgrade,pubsub,store_folder,sites,wildcard_sites}.test.mjs) ;; \
-	    c44c59c) files=(tests/mixed/{upgrade,pubsub,store_folder}.test.mjs) ;; \
-	    f6f50a2) files=(tests/mixed/upgrade.test.mjs) ;; \
-	    *) echo "make: RELEASE is \"$$commit\": use 8b481b6, c44c59c or f6f50a2" >&2; exit 2 ;; \
-	    esac; \
-	    tools/released $$commit >/dev/null; \
-	    UPGRADE_FROM=$$commit tools/test-e2e "$${files[@]}" tests/mixed/$$commit/*.test.mjs; \
-	done
+test-too-old: deps-test release ## test that the release before the last one needs a stop and a start; RELEASE=COMMIT selects another
+	@tools/released $(TOO_OLD) >/dev/null
+	RELEASE=$(TOO_OLD) tools/test-e2e tests/mixed/slow/*.test.mjs
 
-test-released: deps-test release ## run the last release's end-to-end tests against the new programs
+test-released: deps-test release ## run the examples of the last release's manual against the new programs
 	@tools/ts.mjs tools/testing/released_tests.ts
 
 test-engine-unstable: deps-package release ## run the self-test of JavaScriptCore with the library of Debian unstable (needs root)

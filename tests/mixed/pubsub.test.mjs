@@ -1,16 +1,16 @@
-// The shared memory of c44c59c has no inboxes. An upgrade adds them, and keeps the other tables.
+// An upgrade keeps the shared memory, and its inboxes work.
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { withServers } from '../e2e/lib/cluster.mjs';
 import { addNamespace, getIn } from '../e2e/lib/namespaces.mjs';
 import { SOURCE, listen, onEachWorker, publish, received } from '../e2e/lib/pubsub.mjs';
-import { FROM, startReleased, upgrade } from './released.mjs';
+import { LAST_RELEASE, startReleased, upgrade } from './released.mjs';
 
 const COUNTER = `import { getCache, setCache } from "dgate/storage";
     export function requestHandler(ctx) { setCache("n", (getCache("n") ?? 0) + 1); ctx.response().json(getCache("n")); }`;
 
-test(`workers exchange messages after an upgrade from ${FROM}`, () => withServers(async (servers) => {
-    const gateway = await startReleased(FROM, (options) => servers.start({ workers: 2 }, options));
+test(`workers exchange messages after an upgrade from ${LAST_RELEASE}`, () => withServers(async (servers) => {
+    const gateway = await startReleased(LAST_RELEASE, (options) => servers.start({ workers: 2 }, options));
     await addNamespace(gateway, 'counter', COUNTER);
     assert.equal((await getIn(gateway, 'counter')).json, 1);
     await upgrade(gateway);

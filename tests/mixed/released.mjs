@@ -7,7 +7,6 @@ import { TIMEOUT_MS } from '../e2e/lib/cluster.mjs';
 import { BIN, SERVER, temporaryDirectory, until } from '../e2e/lib/gateway.mjs';
 
 export const LAST_RELEASE = readFileSync('tests/mixed/last-release', 'utf8').trim();
-export const FROM = process.env.UPGRADE_FROM ?? LAST_RELEASE;
 
 // The server program of a release. tools/released builds it on first use.
 export function released(commit) {

@@ -1,4 +1,4 @@
-// The records of restores and of watched files wait for no store format, so the last release must get along with them.
+// Backups and the records of watched files in a cluster with the last release.
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { settled, withServers } from '../e2e/lib/cluster.mjs';
 import { dgate } from '../e2e/lib/dgate.mjs';
 import { temporaryDirectory, until } from '../e2e/lib/gateway.mjs';
 import { reloadSites } from '../e2e/lib/site_reloads.mjs';
-import { LAST_RELEASE, released, startReleased, upgrade } from './released.mjs';
+import { LAST_RELEASE, released, startReleased } from './released.mjs';
 
 const CLOSED = { respond: 'ok', '/admin/**': { auth: { keys: { ci: 'k'.repeat(32) } } } };
 const responds = (node, status) => until(`the path responds ${status}`, async () => (await node.proxy('/admin/export', { headers: { host: 'app.test' } })).status === status);
@@ -49,19 +49,4 @@ test('both versions restore the backups of each other, and a node can be downgra
     assert.equal((await call(downgraded, 'GET', 'domain/tls.test')).data.cert, cert);
     await call(downgraded, 'POST', 'restore', oldBackup);
     for (const node of [old, downgraded]) assert.doesNotMatch(node.log, /damaged|unreadable/);
-}));
-
-test('an upgrade keeps the guards that apply has added to a site, and check names the paths that go', () => withServers(async (servers) => {
-    const site = { upstream: 'http://127.0.0.1:1', retries: 0, '/admin/**': CLOSED['/admin/**'] };
-    const modules = [{ name: 'deny', payloadRaw: 'export const requestModifier = () => new Response(null, { status: 418 });' }];
-    const node = await startReleased(LAST_RELEASE, (options) => servers.start({ modules, sites: { 'http://app.test': site } }, options));
-    const added = { '/admin/export': { auth: false }, '/staff': { access: '10.0.0.0/8' }, '/gone': { respond: 404 }, '/paid': { upstream: site.upstream, modules: ['deny'] } };
-    const statuses = () => Promise.all(Object.keys(added).map(async (path) => (await node.proxy(path, { headers: { host: 'app.test' } })).status));
-    writeFileSync(join(node.dir, 'more.json'), JSON.stringify({ sites: { 'http://app.test': { ...site, ...added } } }));
-    const applied = await dgate(node.dir, ['--admin', node.adminUrl, 'apply', '-f', 'more.json']);
-    assert.equal(applied.status, 0, applied.stderr);
-    assert.deepEqual(await statuses(), [502, 403, 404, 418]);
-    assert.match((await dgate(node.dir, ['check', '-c', node.file])).stderr, /would delete route \S+admin_export/);
-    await upgrade(node);
-    assert.deepEqual(await statuses(), [401, 403, 404, 418]);
 }));

@@ -1,11 +1,10 @@
-// SIGUSR2 from the last release, or from the one that UPGRADE_FROM names, to this build under load: on
-// a single server, and node by node in a cluster.
+// SIGUSR2 from the last release to this build under load: on a single server, and node by node in a cluster.
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { TIMEOUT_MS, settled, withServers } from '../e2e/lib/cluster.mjs';
 import { until, withUpstream } from '../e2e/lib/gateway.mjs';
 import { Load } from '../e2e/lib/load.mjs';
-import { FROM, startReleased, upgrade } from './released.mjs';
+import { LAST_RELEASE, startReleased, upgrade } from './released.mjs';
 
 const echo = (req, res) => res.end(`${req.headers['x-policy']} ${req.headers['x-module']}`);
 
@@ -41,12 +40,12 @@ async function upgradeUnderLoad(nodes, url) {
 }
 
 test('a single server upgrades without losing a request', () => withServers((servers) => withUpstream(echo, async (url) => {
-    await upgradeUnderLoad([await startReleased(FROM, (options) => servers.start({}, options))], url);
+    await upgradeUnderLoad([await startReleased(LAST_RELEASE, (options) => servers.start({}, options))], url);
 })));
 
 test('a cluster upgrades node by node without losing a request', () => withServers((servers) => withUpstream(echo, async (url) => {
     const nodes = [];
-    for (const name of ['a', 'b', 'c']) nodes.push(await startReleased(FROM, (options) => servers.node(name, nodes[0], {}, options)));
+    for (const name of ['a', 'b', 'c']) nodes.push(await startReleased(LAST_RELEASE, (options) => servers.node(name, nodes[0], {}, options)));
     await settled(nodes);
     await upgradeUnderLoad(nodes, url);
 })));

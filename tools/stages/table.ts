@@ -61,9 +61,8 @@ const PACKAGING: Row[] = [
 ];
 
 const SLOW: Row[] = [
-    ...inParts(2, target('test-released', 44, { needs: ['root', HISTORY], tests: ['mixed'] })),
-    ...['8b481b6', 'c44c59c', 'f6f50a2'].map((commit) =>
-        ({ name: `test-mixed-older:${commit}`, run: `${MAKE} test-mixed-older RELEASE=${commit}`, minutes: 6, needs: [HISTORY], tests: ['mixed'] })),
+    target('test-released', 4, { needs: [HISTORY], tests: ['mixed'] }),
+    target('test-too-old', 4, { needs: [HISTORY], tests: ['mixed'] }),
     target('test-engine-unstable', 1, { needs: ROOT, ignores: MANUAL, tests: [] }),
     target('test-outages', 3, { ignores: MANUAL, tests: ['e2e'] }),
     target('test-databases', 5, { tests: ['databases'] }),

@@ -1,4 +1,4 @@
-// A server that lacks a built-in module which its store names. tests/mixed has the cluster's check at the write.
+// A server that lacks a built-in module which its store names.
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// A session of a guarded MCP server belongs to its caller. tests/mixed/c44c59c/mcp_sessions.test.mjs has the cluster.
+// A session of a guarded MCP server belongs to its caller.
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';

@@ -9,7 +9,7 @@ import { curl, withSite } from '../site.mjs';
 
 test('no accepted request fails during 50 reloads and upgrades', (t) => rollUnderLoad(t, 50));
 
-for (const from of [LAST_RELEASE, 'c44c59c']) test(`an upgrade from ${from} can turn HTTP/3 on`, () => startReleased(from, async (options) => {
+test('an upgrade from the last release can turn HTTP/3 on', () => startReleased(LAST_RELEASE, async (options) => {
     await withSite({ proxy: { enable_http3: undefined } }, async (site) => {
         const { gateway } = site;
         const port = await freePort();

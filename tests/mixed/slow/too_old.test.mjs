@@ -1,11 +1,11 @@
-// The real release before the last one, or the one that RELEASE names, is upgraded only by a stop and a start.
+// make test-too-old: the real release that RELEASE names is upgraded only by a stop and a start.
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { settled, voters, withServers } from '../../e2e/lib/cluster.mjs';
 import { install, startReleased } from '../released.mjs';
 import { ROUTE, STOP_AND_START, rejectedUpgrade, serves, startWaiting } from '../too_old.mjs';
 
-const OLD = process.env.RELEASE || '6d855a6';
+const OLD = process.env.RELEASE;
 
 async function startOldCluster(servers) {
     const nodes = [];
