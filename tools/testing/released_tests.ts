@@ -1,20 +1,22 @@
-// make test-released: runs the last release's end-to-end tests against the programs in $DGATE_BIN. Default: all files.
+// make test-released: runs the examples of the last release's manual against the programs in $DGATE_BIN. Default: all files.
 //
-//     [PART=2/3] tools/ts.mjs tools/testing/released_tests.ts [FILE ...]
+//     tools/ts.mjs tools/testing/released_tests.ts [FILE ...]
 import { readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, normalize, resolve } from 'node:path';
 import { versionEdits, versionOf } from '../release/version';
 import { applyDifferences, checkNeeded, checkReasons, type Difference, DIFFERENCES, parseDifferences, problemAt } from './differences';
 import { BUILD, findTestFiles, jobsOf } from './e2e';
 import { git } from './git';
-import { partOf, readNames } from './lists';
+import { readNames } from './lists';
 import { runJobs } from './queue';
 import { excerptOf, progressLine, readResult, type Result, summaryOf } from './results';
 
 const [COMMIT] = readNames('tests/mixed/last-release');
 const FOLDER = resolve(BUILD, 'released', COMMIT);
-// Parts may run side by side, and each edits its files.
-const CHECKOUT = join(FOLDER, `checkout${(process.env.PART ?? '').replace(/\D/g, '-')}`);
+const CHECKOUT = join(FOLDER, 'checkout');
+const MANUAL_TESTS = 'tests/e2e/docs/';
+// These compare the manual with the build, so any new feature would fail them.
+const COMPARISONS = ['editor_schema', 'error_codes', 'reference', 'site'].map((name) => `${MANUAL_TESTS}${name}.test.mjs`);
 
 function checkOut(): void {
     rmSync(CHECKOUT, { recursive: true, force: true });
@@ -47,7 +49,7 @@ async function run(files: string[], logs: string, onEnd?: (result: Result, done:
 function checkFiles(entries: Difference[], tests: string[]): string[] {
     const tracked = git('-C', CHECKOUT, 'ls-files', '-z').split('\0');
     return entries.flatMap((entry) => {
-        if (!tests.includes(entry.test)) return problemAt(entry, `${COMMIT} has no test file ${entry.test}`);
+        if (!tests.includes(entry.test)) return problemAt(entry, `${COMMIT} has no test of its manual's examples named ${entry.test}`);
         return tracked.includes(entry.file) ? [] : problemAt(entry, `${COMMIT} has no file ${entry.file}`);
     });
 }
@@ -70,10 +72,10 @@ async function findUnneeded(entries: Difference[], results: Result[]): Promise<s
 async function main(named: string[]): Promise<string[]> {
     const entries = parseDifferences(readFileSync(DIFFERENCES, 'utf8'));
     checkOut();
-    const tests = findTestFiles(CHECKOUT);
-    const files = partOf(named.length > 0 ? named : tests);
+    const tests = findTestFiles(CHECKOUT).filter((file) => file.startsWith(MANUAL_TESTS) && !COMPARISONS.includes(file));
+    const files = named.length > 0 ? named : tests;
     const problems = [
-        ...named.filter((file) => !tests.includes(file)).map((file) => `${COMMIT} has no test file ${file}`),
+        ...named.filter((file) => !tests.includes(file)).map((file) => `${COMMIT} has no test of its manual's examples named ${file}`),
         ...(files.length === 0 ? ['no test file is selected'] : []),
         ...checkFiles(entries, tests),
         ...checkReasons(entries, readFileSync('CHANGELOG.md', 'utf8')),

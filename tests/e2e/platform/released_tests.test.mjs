@@ -17,12 +17,13 @@ function write(file, text) {
     writeFileSync(join(cwd, file), text);
 }
 
-const [A, B, C] = ['a', 'b', 'c'].map((name) => `tests/e2e/${name}.test.mjs`);
-const HEAD = "import { equal } from 'node:assert';\nimport test from 'node:test';\nimport { LIMIT } from './lib.mjs';\n";
+const [A, B, C] = ['a', 'b', 'c'].map((name) => `tests/e2e/docs/${name}.test.mjs`);
+const HEAD = "import { equal } from 'node:assert';\nimport test from 'node:test';\nimport { LIMIT } from '../lib.mjs';\n";
 write(A, `${HEAD}test('a', () => {\nequal(403, 401);\nequal('$& | new', 'old');\n});\n`);
 // It expects the version of the new programs.
 write(B, `${HEAD}import fs from 'node:fs';\ntest('b', () => equal(fs.readFileSync('CMakeLists.txt', 'utf8'), 'project(dgate VERSION 0.10.0)'));\n`);
 write(C, `${HEAD}test('c', () => equal(2, LIMIT));\n`);
+for (const file of ['docs/reference', 'other']) write(`tests/e2e/${file}.test.mjs`, 'throw new Error("not an example");');
 write('tests/e2e/lib.mjs', 'export const LIMIT =\n    1;\n');
 write('CMakeLists.txt', 'project(dgate VERSION 0.1.0)');
 git('init', '--quiet');
@@ -35,9 +36,9 @@ write('tests/e2e/cpu-limits.txt', '');
 write('CHANGELOG.md', '# Changelog\n\n## Unreleased\n\n### Action required\n\n- A guard responds\n  with 403.\n\n## 0.1.0\n\n- The first release.\n');
 buildSync({ entryPoints: ['tools/testing/released_tests.ts'], bundle: true, platform: 'node', outfile: join(cwd, 'tool.cjs') });
 
-function expectRun(list, files, status, pattern, env = {}) {
+function expectRun(list, files, status, pattern) {
     write('tests/mixed/differences.txt', list);
-    const run = spawnSync(process.execPath, ['tool.cjs', ...files], { ...options, env: { ...options.env, ...env } });
+    const run = spawnSync(process.execPath, ['tool.cjs', ...files], options);
     assert.match(run.stdout + run.stderr, pattern);
     assert.equal(run.status, status, run.stdout);
 }
@@ -68,12 +69,11 @@ test('a bad entry fails, also if its file is not selected', () => {
         [STATUS + STATUS, /:4: the old text overlaps/],
         [`${STATUS}- 'old'`, /:4: an entry is/],
         [`${A} | The first release\n- 401\n${A} | guard\n- 'old'`, /:1: the reason must.*\n.*:3: the reason must/],
-        [`gone.mjs | wording\n- 1\n${A} | wording\nin gone.md\n- 1`, /:1: \w+ has no test file gone.mjs\n.*:3: \w+ has no file gone.md/],
+        [`gone.mjs | wording\n- 1\n${A} | wording\nin gone.md\n- 1`, /:1: \w+ has no test .* gone.mjs\n.*:3: \w+ has no file gone.md/],
     ]) expectRun(list, [B], 1, pattern);
 });
 
-test('PART and arguments select files, and an empty selection fails', () => {
-    expectRun(STATUS, [], 0, /^\[1\/1\] tests\/e2e\/b/, { PART: '2/3' });
-    expectRun('', [B], 1, /no test file is selected/, { PART: '2/3' });
-    expectRun('', ['gone.mjs'], 1, /has no test file gone.mjs/);
+test('arguments select among the examples', () => {
+    expectRun(STATUS, [B], 0, /^\[1\/1\] tests\/e2e\/docs\/b/);
+    for (const file of ['gone.mjs', 'tests/e2e/other.test.mjs']) expectRun('', [file], 1, /has no test of its manual's examples named/);
 });
