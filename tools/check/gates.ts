@@ -32,6 +32,7 @@ export const GATES: Gate[] = [
     { ...script('check-links.mjs'), all: /./ },
     { ...script('check-figures'), all: /\.(md|svg)$|^(bench\/results|tools\/figures)\// },
     { name: 'check-stages', command: ['tools/ts.mjs', 'tools/stages/manual.ts', '--check'], all: /^tools\/stages\/|\/testing\.md$/ },
+    { name: 'check-until', command: ['tools/ts.mjs', 'tools/check/until.ts'], all: /./ },
     { name: 'check-times', command: ['tools/ts.mjs', 'tools/check/times.ts'], all: /^tests\/e2e\// },
 ];
 
