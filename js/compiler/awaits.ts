@@ -30,9 +30,6 @@ const ENDS_BY_LINE = new Set([
     SyntaxKind.VariableStatement,
 ]);
 
-// The hooks for releases whose runtime library has none: modules are replicated to them.
-const FALLBACK = "{save(){},resume:v=>v,bind:v=>v,yielded(){}}";
-
 function forAwaitOf(statement: ts.Node): ts.ForOfStatement | undefined {
     while (ts.isLabeledStatement(statement)) statement = statement.statement;
     return ts.isForOfStatement(statement) && statement.awaitModifier !== undefined ? statement : undefined;
@@ -164,8 +161,7 @@ class Instrumentation {
         const insertions = this.#insertions.filter((i) => i.text !== "");
         if (insertions.length === 0) return "";
         for (const { at, text } of insertions) edits.insert(at, text);
-        const hooks = `typeof ${ASYNC_HOOKS}==="object"?${ASYNC_HOOKS}:${FALLBACK}`;
-        return `const{save:${p}s,resume:${p}r,bind:${p}b,yielded:${p}y}=${hooks};${top.suspensions > 0 ? this.#save : ""}`;
+        return `const{save:${p}s,resume:${p}r,bind:${p}b,yielded:${p}y}=${ASYNC_HOOKS};${top.suspensions > 0 ? this.#save : ""}`;
     }
 }
 

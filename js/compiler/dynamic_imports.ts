@@ -1,6 +1,5 @@
 // import() and import.meta. The keyword becomes the name of a function with a member "meta". The
-// name has the keyword's length, so no column moves. The function needs only require(), so nodes of
-// earlier releases run it too.
+// name has the keyword's length, so no column moves. The function needs only require().
 
 import ts from "typescript";
 

@@ -314,8 +314,7 @@ interface DGateUpstream {
     readonly uncompressed: boolean;
     /**
      * The endpoint that has responded, after pinEndpoint(); else null. The ID is equal on all nodes.
-     * hasReplicas is false if the route has no other endpoint and no service discovery. It is also
-     * null during an upgrade, while a worker or node cannot pin endpoints.
+     * hasReplicas is false if the route has no other endpoint and no service discovery.
      */
     readonly endpoint: { readonly id: string; readonly hasReplicas: boolean } | null;
     /** Lets the stream of setBody() go on after `body` has failed. By default, DGate aborts the response. */

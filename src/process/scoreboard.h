@@ -68,7 +68,7 @@ struct scoreboard {
     /* Not 0: init_resources are applied and links are open. One of the values above. */
     _Atomic uint32_t control_ready;
     /* server_keys_fingerprint() of the settings that all processes have; 0: they may differ
-     * (supervisor). It fills what is padding in earlier releases. */
+     * (supervisor). */
     _Atomic uint32_t settled_keys;
     _Atomic int64_t started_ms;        /* Unix time (supervisor) */
     _Atomic uint64_t control_restarts; /* (supervisor) */
@@ -80,9 +80,6 @@ struct scoreboard {
     /* 1: a reload is running, so rejected resources roll the configuration back (supervisor). */
     _Atomic uint32_t is_reloading;
     uint32_t workers; /* worker N has the slots N, N + workers, ... */
-    /* Like worker_format, for the other nodes of a cluster (control). It fills what is padding in
-     * earlier releases. */
-    _Atomic uint32_t cluster_format;
     struct scoreboard_worker worker[];
 };
 

@@ -15,7 +15,7 @@
 
 enum {
     READ_INTERVAL_MS = 50,
-    IDLE_INTERVAL_MS = 1000, /* for workers of earlier releases, which do not ring */
+    IDLE_INTERVAL_MS = 1000, /* for a worker that was killed before it rang */
     FIND_CPU_MS = 100,
     FIND_CHECK_INTERVAL = 64,
     KEY_SIZE = 2 * 256 + 2,

@@ -48,12 +48,12 @@ struct node_cache_shard {
     _Atomic uint64_t entries;
     _Atomic uint64_t bytes;
     uint32_t usage[OWNERS]; /* bytes of the live records of each owner */
-    /* How often the head went back to the start. It is in what earlier releases left as padding. */
+    /* How often the head went back to the start. */
     uint32_t laps;
 };
 
 static_assert(offsetof(struct node_cache_shard, laps) % CACHE_LINE != 0,
-              "the header has the size that it had in earlier releases");
+              "the header has the size that it has in the last release");
 
 struct record {
     uint32_t size; /* total size, aligned */

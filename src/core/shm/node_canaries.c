@@ -7,7 +7,7 @@
 
 #include "core/shm/node_slots.h"
 
-/* Workers of earlier releases use the marks during an upgrade, so this layout is fixed. */
+/* Workers of the last release use the marks during an upgrade, so this layout is fixed. */
 struct slot {
     _Atomic uint64_t key;
     _Atomic uint64_t used_ms;

@@ -45,7 +45,6 @@ struct ring {
 struct node_logs_table {
     _Atomic uint64_t newest;
     _Atomic uint64_t exported;
-    /* These two fill what is padding in earlier releases. */
     _Atomic uint32_t doorbell;
     _Atomic uint32_t is_armed;
     char unused[40];

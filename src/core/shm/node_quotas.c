@@ -415,10 +415,9 @@ static uint64_t refresh_slot(struct node_quotas *q, uint32_t set, int way,
     const bool has_base = s->own.write_id != BASE_UNKNOWN;
     if (has_base && !is_own && stored.own.month == s->base)
         return stored.revision;
-    /* Earlier releases write without a condition, so an old record can replace a newer one. */
-    const bool is_lowered = stored.write_id == 0 && s->own.version != s->first_version &&
-                            stored.own.month < (has_base ? s->base : s->own.counts.month);
-    if (is_lowered)
+    /* A store that has lost the record, as in a recovery, gets this slot's counts again. */
+    if (!stored.exists && s->own.version != s->first_version &&
+        (has_base ? s->base : s->own.counts.month) > 0)
         set_dirty(q, set, way, true);
     else if (!is_dirty(q, set, way))
         s->own.counts = stored.own;

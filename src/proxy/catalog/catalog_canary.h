@@ -27,18 +27,17 @@ struct catalog_canary {
     const struct model_module *module;
     struct traffic_selector selector; /* selects the requests for the canary */
     struct verdict_limits limits;
-    uint64_t key;        /* canary_settings_key() */
-    uint64_t former_key; /* under which an earlier release marks its rollback */
+    uint64_t key; /* canary_settings_key() */
     struct route_modules *program;
     bool link_failed; /* linking failed */
     uint32_t
         request_counts[2]; /* requests since its program started: [0] base version, [1] canary */
 };
 
-/* m replaces base, which may be NULL. fingerprint is that of the route's modules with m. */
+/* m replaces base, which may be NULL. */
 struct catalog_canary *catalog_canary_create(const struct model_module *m,
                                              const struct model_module *base,
-                                             const struct model_route *route, uint64_t fingerprint);
+                                             const struct model_route *route);
 void catalog_canary_destroy(struct catalog_canary *t); /* t may be NULL */
 
 #endif

@@ -303,11 +303,11 @@ static const struct model_module **list_modules(struct catalog_route *r,
     return list;
 }
 
-static uint64_t fingerprint_of(struct catalog_route *r, const struct model_module *canary)
+static uint64_t fingerprint_of(struct catalog_route *r)
 {
     size_t count = 0;
     const char *missing = NULL;
-    const struct model_module **list = list_modules(r, canary, &count, &missing);
+    const struct model_module **list = list_modules(r, NULL, &count, &missing);
     const uint64_t fingerprint = route_modules_fingerprint(catalog_route_listing(r), list, count);
     free(list);
     return fingerprint;
@@ -320,8 +320,7 @@ struct catalog_canary *catalog_route_find_canary(struct catalog_route *r)
         const struct catalog_slot *base = r->modules[i].slot;
         const struct model_module *m = catalog_canary_lookup(r->canaries, base->name);
         if (m != NULL) {
-            r->canary =
-                catalog_canary_create(m, catalog_slot_module(base), r->model, fingerprint_of(r, m));
+            r->canary = catalog_canary_create(m, catalog_slot_module(base), r->model);
         }
     }
     r->is_canary_resolved = true;
@@ -331,7 +330,7 @@ struct catalog_canary *catalog_route_find_canary(struct catalog_route *r)
 uint64_t catalog_route_fingerprint(struct catalog_route *r)
 {
     if (r->fingerprint == 0)
-        r->fingerprint = fingerprint_of(r, NULL);
+        r->fingerprint = fingerprint_of(r);
     return r->fingerprint;
 }
 

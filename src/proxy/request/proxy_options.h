@@ -126,9 +126,6 @@ struct proxy_options {
     /* Returns true if the state of a namespace is available (proxy/request/proxy_state.h). It gets
      * store_user. NULL: it always is. */
     bool (*has_state)(void *user, struct str ns);
-    /* Returns the newest store format that all workers of all nodes read. It gets store_user. NULL:
-     * all run this version. */
-    uint64_t (*oldest_format)(void *user);
     /* Sets *ret to the country of an address, as country_find() returns it. Returns false if the
      * GeoIP database is missing or damaged. NULL: none is configured. */
     bool (*find_country)(void *user, struct str address, struct str *ret);

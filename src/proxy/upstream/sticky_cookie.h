@@ -5,7 +5,7 @@
  * it: the arithmetic must not change. Services that use the same cookie name keep each other's
  * tokens. A token is only ever compared with those of the service's endpoints.
  *
- * Two more kinds of tokens have tags of their own, so earlier releases pass them on: one for the
+ * Two more kinds of tokens have tags of their own: one for the
  * address of a URL's host name, and one for a route's weighted backend. */
 #ifndef PROXY_UPSTREAM_STICKY_COOKIE_H
 #define PROXY_UPSTREAM_STICKY_COOKIE_H

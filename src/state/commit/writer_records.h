@@ -1,6 +1,5 @@
 /* Writer records: what a file wrote into a resource (state/change/apply/change_writer.h). The META
- * key is the prefix, the resource's key, NUL and a slot. Earlier releases replicate and ignore keys
- * that begin with "init\0", so the records need no store format. */
+ * key is the prefix, the resource's key, NUL and a slot. */
 #ifndef STATE_COMMIT_WRITER_RECORDS_H
 #define STATE_COMMIT_WRITER_RECORDS_H
 

@@ -1,7 +1,7 @@
 /* Quota records: the counts in the store, as system entries (state/change/kv/system_entries.h).
  *
  * A count's key is namespace, month (YYYYMM), quota, unit and caller ID, each followed by a NUL.
- * Other kinds of counts have a sixth part before the unit, so earlier releases ignore them.
+ * Other kinds of counts have a sixth part before the unit.
  * Each node has its own record of a count, named by that key and its writer number, so nodes never
  * conflict. The record of QUOTA_RECORD_RESET holds the sums at the last reset. */
 #ifndef STATE_QUOTA_QUOTA_RECORD_H

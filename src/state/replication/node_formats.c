@@ -6,14 +6,17 @@
 #include "core/codec/json/json_access.h"
 #include "state/store/store.h"
 
-enum { LEGACY_FORMAT = 3 }; /* of versions that publish no node description */
-
-enum err_code node_formats_check(const struct shared_log_node *n, struct err *e)
+static uint64_t format_of(const struct shared_log_node *n)
 {
     json_t *description = json_text_parse(n->description, NULL);
     const json_int_t stated = json_get_int(description, "format");
     json_decref(description);
-    if (stated >= NODE_FORMATS_LAST_RELEASE)
+    return stated > 0 ? (uint64_t)stated : STORE_FORMAT_FIRST;
+}
+
+enum err_code node_formats_check(const struct shared_log_node *n, struct err *e)
+{
+    if (format_of(n) >= NODE_FORMATS_LAST_RELEASE)
         return ERR_OK;
     return err_set(e, ERR_UNAVAILABLE,
                    "node \"%.*s\" is older than 0.3.0, too old for a rolling upgrade: stop all "
@@ -38,7 +41,7 @@ void node_formats_begin(struct node_formats *f, uint64_t now_ms)
 {
     for (size_t i = f->n; i-- > 0;) {
         struct node_formats_node *n = &f->v[i];
-        if (!n->has_grace || n->until_ms <= now_ms)
+        if (n->until_ms <= now_ms)
             remove_at(f, i);
         else if (n->until_ms == UINT64_MAX)
             n->until_ms = now_ms + NODE_FORMATS_GRACE_MS;
@@ -48,19 +51,16 @@ void node_formats_begin(struct node_formats *f, uint64_t now_ms)
 bool node_formats_add(void *user, const struct shared_log_node *n)
 {
     struct node_formats *f = user;
-    json_t *description = json_text_parse(n->description, NULL);
-    const json_int_t stated = json_get_int(description, "format");
-    json_decref(description);
+    const uint64_t format = format_of(n);
     for (size_t i = f->n; i-- > 0;) {
         if (str_eq(str_of(f->v[i].id), n->id))
             remove_at(f, i);
     }
-    if (stated < STORE_FORMAT) {
+    if (format < STORE_FORMAT) {
         const struct node_formats_node node = {
             .id = mem_dup(n->id.p, n->id.len),
-            .format = stated > 0 ? (uint64_t)stated : LEGACY_FORMAT,
+            .format = format,
             .until_ms = UINT64_MAX,
-            .has_grace = stated > 0,
         };
         vec_push(f, node);
     }

@@ -24,7 +24,6 @@ struct node_formats_node {
     char *id;
     uint64_t format;
     uint64_t until_ms; /* UINT64_MAX while it is live */
-    bool has_grace;    /* it has stated its format */
 };
 
 /* The nodes whose format is below STORE_FORMAT. Starts zeroed. */

@@ -1,10 +1,10 @@
 // What a server keeps outside storage.dir can be removed or replaced at any time.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { copyFileSync, cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
-import { Gateway, SERVER, request, temporaryDirectory, tlsPortOf, until, withGateway } from '../lib/gateway.mjs';
+import { SERVER, request, tlsPortOf, until, withGateway } from '../lib/gateway.mjs';
 import { DAMAGES, checkRoutes, folderOf, readerTables, reload, signalAndWait, startAgain, writeAndCheck } from '../lib/store_folder.mjs';
 
 async function crash(gateway, role) {
@@ -74,17 +74,3 @@ test('control acknowledges no write to a data file that has left the storage dir
     await until('the admin API is back', async () => (await gateway.admin('GET', '/readyz')).status === 200);
     await writeAndCheck(gateway, names, 'after');
 }));
-
-test('SIGUSR2 refuses a version that needs the removed folder', async (t) => {
-    const dir = temporaryDirectory();
-    const program = join(dir, 'dgate-server');
-    copyFileSync(SERVER, program);
-    const gateway = Object.assign(new Gateway({ workers: 1 }, { dir, command: [program] }), { ownsDir: true });
-    t.after(() => gateway.remove());
-    await gateway.start();
-    DAMAGES['is removed'](folderOf(gateway));
-    writeFileSync(`${program}.new`, '#!/bin/sh\n[ "$1" = --check ] || printf "dgate-upgrade 1 2 0.1.0\\nstore-format 99\\n"\n', { mode: 0o755 });
-    renameSync(`${program}.new`, program);
-    await signalAndWait(gateway, 'SIGUSR2', /upgrade failed, .*dgate-view-\w+, which was removed or replaced: a restart is needed/);
-    await writeAndCheck(gateway, [], 'after');
-});

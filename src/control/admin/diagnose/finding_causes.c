@@ -116,8 +116,6 @@ void finding_causes_join(struct store *store, json_t *findings)
     }
     for (size_t i = 0; i < json_array_size(all); i++) {
         json_t *f = json_array_get(all, i);
-        if (route_health_is_fixed_response(json_object_get(f, "failure")))
-            continue; /* from a node of an earlier release */
         json_t *cause = has(f, "kind", "route") ? cause_of_route(&c, f) : heads[i];
         json_t *head = cause != NULL ? cause : f;
         if (json_object_get(head, "related") == NULL) {

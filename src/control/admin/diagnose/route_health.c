@@ -81,7 +81,7 @@ static enum route_health_state classify(struct node_series_recent r)
                                                              : ROUTE_HEALTH_HEALTHY;
 }
 
-bool route_health_is_fixed_response(const json_t *failure)
+static bool is_fixed_response(const json_t *failure)
 {
     return str_eq(json_text_member(failure, "source"), STR("policy")) &&
            str_eq(json_text_member(failure, "name"), STR("respond"));
@@ -153,7 +153,7 @@ static void on_route(void *user, const struct model_ref *ref, struct str value)
                              state == ROUTE_HEALTH_REJECTING, text, &e)) {
         json_t *failure = admin_failures_encode(&e, ref->ns, ref->name);
         json_put(item, "failure", failure);
-        if (route_health_is_fixed_response(failure) ||
+        if (is_fixed_response(failure) ||
             (r.server_errors == 0 && is_guard_rejection(&e, value) &&
              !has_admitted(l, found->slot)))
             json_put_bool(item, "expected", true);

@@ -23,9 +23,6 @@ enum route_health_state {
 json_t *route_health_list(struct node_segment *node, struct store_read *read, const json_t *args,
                           enum route_health_state least);
 
-/* Returns true if a failure, which may be NULL, is the status of a respond policy. */
-bool route_health_is_fixed_response(const json_t *failure);
-
 /* Returns the state of such an item. item may be NULL. */
 enum route_health_state route_health_state_of(const json_t *item);
 

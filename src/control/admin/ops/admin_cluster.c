@@ -10,7 +10,6 @@
 #include "core/codec/ip_address.h"
 #include "core/codec/json/json_access.h"
 
-enum { PING_FORMAT = 6 }; /* nodes of an earlier store format reject a ping */
 enum { QUICK_PING_MS = 1000, PINGS_MAX = 64 };
 enum { COMPARE_MS = 15000 }; /* time for a node to read its whole store */
 
@@ -56,8 +55,7 @@ static void correct_liveness(json_t *status, const json_t *responses, bool is_qu
     for (size_t i = 0; i < json_array_size(members); i++) {
         json_t *m = json_array_get(members, i);
         const json_t *response = json_object_get(responses, json_get_string(m, "id"));
-        const bool is_silent =
-            json_object_get(response, "error") != NULL && json_get_int(m, "format") >= PING_FORMAT;
+        const bool is_silent = json_object_get(response, "error") != NULL;
         if (needs_ping(status, m) && (responses == NULL || is_silent))
             json_put(m, "alive", responses == NULL || is_quick ? json_null() : json_false());
     }

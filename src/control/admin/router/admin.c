@@ -306,7 +306,7 @@ static bool split_path(struct admin_request *rq, struct str rest)
 
 static const struct endpoint *find_resource(struct admin_request *rq, struct str path)
 {
-    /* A dry run has its own path, because an older node would ignore a parameter and write. */
+    /* A dry run has its own path, because a lost parameter would make it write. */
     const struct str dry_run = STR("/api/v1/dry-run/");
     rq->is_dry_run = str_starts(path, dry_run);
     const struct str prefix = rq->is_dry_run ? dry_run : STR("/api/v1/");

@@ -1,6 +1,5 @@
 /* A row is [kind, function, namespace, name, active, counts, durations, last use]. Counts and
- * durations are sparse: [index, number, ...] for the non-zero entries. Earlier releases send no
- * last use. */
+ * durations are sparse: [index, number, ...] for the non-zero entries. */
 #include "control/admin/status/admin_stats_merge.h"
 
 #include "config/model/model.h"

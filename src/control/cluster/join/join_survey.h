@@ -16,7 +16,7 @@ struct join_survey_response {
     size_t index;     /* of the entry in cluster.join */
     struct str entry; /* its text */
     bool responded;
-    json_t *state; /* NULL if it did not respond, rejected the request, or is an earlier version */
+    json_t *state; /* NULL if it did not respond, or rejected the request */
 };
 
 struct join_survey_options {

@@ -197,15 +197,6 @@ static void publish_readiness(const struct cluster_admin *a)
     }
 }
 
-/* Without a quorum, the list of nodes may be incomplete, so the last value stays. */
-void cluster_admin_publish_format(const struct cluster_admin *a)
-{
-    struct engine_status status = {0};
-    engine_status_get(a->engine, &status);
-    if (status.oldest_format != 0 || status.writable)
-        atomic_store(&a->scoreboard->cluster_format, (uint32_t)status.oldest_format);
-}
-
 static void on_announce(struct timeout *t)
 {
     struct cluster_admin *a = container_of(t, struct cluster_admin, announce_timer);
@@ -213,7 +204,6 @@ static void on_announce(struct timeout *t)
     cluster_status_announce(a->cluster, a->engine, older != 0 ? (int)older : STORE_FORMAT);
     stall_watch_tick(&a->stall, a->move.peer_position);
     publish_readiness(a);
-    cluster_admin_publish_format(a);
     cluster_move_tick(&a->move);
     split_watch_tick(&a->split);
     learner_sweep_tick(&a->learners);

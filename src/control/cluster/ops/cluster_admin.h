@@ -48,9 +48,6 @@ void cluster_admin_on_start_without_quorum(struct cluster_admin *a);
 /* Returns the value for control_ready of the scoreboard. */
 uint32_t cluster_admin_readiness(const struct cluster_admin *a);
 
-/* Updates cluster_format of the scoreboard. A cluster node also does that every second. */
-void cluster_admin_publish_format(const struct cluster_admin *a);
-
 struct admin_cluster_host cluster_admin_host(struct cluster_admin *a);
 
 #endif

@@ -173,12 +173,11 @@ static void on_recovered(void *user, const struct err *e)
 }
 
 /* A node from before a recovery may have changes that the cluster has dropped. The log also has
- * entries that change nothing; an earlier release does not say whether it has only those. */
+ * entries that change nothing. */
 static void note_position(struct cluster_move *m, const json_t *own, const json_t *peer)
 {
     const uint64_t position = (uint64_t)json_get_int(peer, "position");
-    const bool has_changes = json_object_get(peer, "revision") == NULL ||
-                             json_get_int(peer, "revision") > json_get_int(own, "revision");
+    const bool has_changes = json_get_int(peer, "revision") > json_get_int(own, "revision");
     if (has_changes &&
         str_eq(json_text_member(peer, "cluster"), json_text_member(own, "cluster")) &&
         json_get_int(peer, "recovery") >= json_get_int(own, "recovery") &&

@@ -19,18 +19,11 @@ struct search {
     bool is_found;
 };
 
-/* Nodes of earlier versions do not publish their URL: any that is no member yet may be joining. */
 static bool check_claim(void *user, const struct shared_log_node *n)
 {
     struct search *s = user;
     json_t *description = json_text_parse(n->description, NULL);
-    const json_t *url = json_object_get(description, "peer_url");
-    if (url != NULL)
-        s->is_claimed = str_eq(json_text_str(url), s->learner.peer_url);
-    else if (s->learner.name.len > 0)
-        s->is_claimed = str_eq(n->id, s->learner.name);
-    else
-        s->is_claimed = !etcd_members_have(s->owner->cluster->members, n->id);
+    s->is_claimed = str_eq(json_text_member(description, "peer_url"), s->learner.peer_url);
     json_decref(description);
     return !s->is_claimed;
 }

@@ -410,8 +410,6 @@ static void become_ready(void *user)
     else
         change_report_overlaps(c->changes);
     open_links(c);
-    if (c->shared == NULL)
-        cluster_admin_publish_format(c->cluster_admin);
     log_flush(); /* before the supervisor logs the end of the start or reload */
     atomic_store(&c->scoreboard->control_ready, cluster_admin_readiness(c->cluster_admin));
     c->ready = true;

@@ -1,47 +1,21 @@
 #include "programs/server/supervisor/handover.h"
 
-#include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/pidfd.h>
 #include <unistd.h>
 
 #include "core/base/container.h"
-#include "core/base/log.h"
 #include "core/base/mem.h"
-#include "core/base/syscall_probe.h"
 #include "core/codec/json/json_access.h"
 #include "core/io/shm.h"
-#include "state/store/store_files.h"
-#include "state/store/store_lock.h"
 
 enum { TEXT_MAX = 32 * 1024 * 1024 };
 
-static json_t *write_process(const struct handover_process *p, uint32_t slot)
+static json_t *write_process(const struct handover_process *p)
 {
     return json_pack("{s:i, s:i, s:i, s:i, s:b}", "role", (int)p->identity.role, "index",
-                     (int)p->identity.index, "slot", (int)slot, "pid", (int)p->pid, "drains",
-                     (int)p->drains);
-}
-
-/* Earlier releases read the list "processes". They know no extra slots, and only one draining
- * process per worker: the newest, which is last in h. They leave the others to end by themselves. */
-static json_t *write_for_earlier_releases(const struct handover *h)
-{
-    const uint32_t slots = h->workers * LAUNCH_SLOTS_PER_WORKER;
-    json_t *list = json_array();
-    for (size_t i = 0; i < h->n; i++) {
-        const struct handover_process *p = &h->v[i];
-        const bool has_newer = i + 1 < h->n && p[1].drains &&
-                               p[1].identity.role == p->identity.role &&
-                               p[1].identity.index == p->identity.index;
-        const uint32_t slot = p->identity.slot < slots ? p->identity.slot : p->identity.index;
-        if (!has_newer)
-            json_push(list, write_process(p, slot));
-    }
-    return list;
+                     (int)p->identity.index, "slot", (int)p->identity.slot, "pid", (int)p->pid,
+                     "drains", (int)p->drains);
 }
 
 static json_t *write_fds(const int *fds, size_t n)
@@ -57,12 +31,11 @@ enum err_code handover_write(const struct handover *h, int *fd, struct err *e)
     json_t *fds = write_fds(h->sockets.fds, ARRAY_LEN(h->sockets.fds));
     json_t *children = json_array();
     for (size_t i = 0; i < h->n; i++)
-        json_push(children, write_process(&h->v[i], h->v[i].identity.slot));
+        json_push(children, write_process(&h->v[i]));
     json_t *json = json_pack("{s:i, s:s, s:i, s:o, s:s, s:b, s:i, s:o}", "format", HANDOVER_VERSION,
                              "from", h->from, "pid", (int)getpid(), "fds", fds, "storage",
                              h->storage.path, "temporary", (int)h->storage.temporary, "lock",
-                             h->storage.lock_fd, "processes", write_for_earlier_releases(h));
-    json_put(json, "children", children);
+                             h->storage.lock_fd, "children", children);
     json_put_int(json, "store_format", (json_int_t)h->store_format);
     json_put(json, "udp", write_fds(h->sockets.udp.v, h->sockets.udp.n));
     struct buf text;
@@ -100,8 +73,6 @@ static void read_members(const json_t *json, struct handover *h)
         .temporary = json_get_bool(json, "temporary"),
     };
     const json_t *list = json_object_get(json, "children");
-    if (list == NULL)
-        list = json_object_get(json, "processes");
     json_each (p, list) {
         struct handover_process process = {
             .identity = {(enum launch_role)int_at(p, "role"), (uint32_t)int_at(p, "index"),
@@ -139,39 +110,6 @@ enum err_code handover_read(int fd, struct handover *ret, struct err *e)
     }
     json_decref(json);
     return rc;
-}
-
-static bool has_pidfd_getfd(void)
-{
-    return pidfd_getfd(-1, 0, 0) < 0 && errno == EBADF;
-}
-
-/* Duplicates a child's storage lock descriptor. Returns -1 if the child does not hold the lock. */
-static int duplicate_lock(const struct handover_process *p, const char *dir)
-{
-    const int process = p->identity.role == LAUNCH_CONTROL ? pidfd_open(p->pid, 0) : -1;
-    const int fd = process >= 0 ? pidfd_getfd(process, LAUNCH_FD_LOCK, 0) : -1;
-    if (process >= 0)
-        (void)close(process);
-    if (fd < 0 || store_files_is_at(fd, dir, "lock"))
-        return fd;
-    (void)close(fd);
-    return -1;
-}
-
-void handover_recover_lock(struct handover *h, const char *dir)
-{
-    struct err e = {0};
-    int fd = -1;
-    if (store_files_is_at(h->storage.lock_fd, dir, "lock"))
-        return;
-    const bool can_duplicate = syscall_probe_passes(has_pidfd_getfd);
-    for (size_t i = 0; can_duplicate && fd < 0 && i < h->n; i++)
-        fd = duplicate_lock(&h->v[i], dir);
-    if (fd < 0 && access(dir, F_OK) == 0 && store_lock(dir, &fd, &e) != ERR_OK)
-        log_error("server", "lost the storage lock: %s", e.msg);
-    h->storage.lock_fd = fd;
-    h->sockets.fds[LAUNCH_FD_LOCK] = fd;
 }
 
 void handover_finish(struct handover *h)

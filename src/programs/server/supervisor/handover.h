@@ -21,8 +21,7 @@ struct handover_process {
 
 struct handover {
     char *from;            /* version of the old program */
-    uint64_t store_format; /* the newest that all its processes read; 0: it did not say */
-    uint32_t workers;      /* only for handover_write() */
+    uint64_t store_format; /* the newest that all its processes read */
     struct sockets sockets;
     struct storage_dir storage;
     VEC_OF(struct handover_process);
@@ -36,11 +35,6 @@ enum err_code handover_write(const struct handover *h, int *fd, struct err *e)
  * unsupported format. */
 enum err_code handover_read(int fd, struct handover *ret, struct err *e)
     __attribute__((warn_unused_result));
-
-/* Recovers the lock on dir. An earlier version may have lost it, and its descriptor number may now
- * refer to another file. Duplicates the control process's copy, or locks again. On failure, or if dir is gone, h has no
- * lock. */
-void handover_recover_lock(struct handover *h, const char *dir);
 
 /* Frees h's memory except sockets.udp, which goes with the sockets; descriptors stay open. */
 void handover_finish(struct handover *h);

@@ -25,7 +25,6 @@
 #include "programs/server/supervisor/config_reload.h"
 #include "programs/server/supervisor/dev_mode.h"
 #include "programs/server/supervisor/handover.h"
-#include "programs/server/supervisor/store_compat.h"
 #include "programs/server/supervisor/systemd_notify.h"
 #include "programs/server/supervisor/upgrade_check.h"
 #include "state/store/store.h"
@@ -318,7 +317,6 @@ static void build_handover(const struct reconfigure *r, struct handover *h)
     h->storage.path = mem_strdup(r->storage->path);
     const uint32_t older = atomic_load(&r->shared->scoreboard->worker_format);
     h->store_format = older != 0 ? older : STORE_FORMAT;
-    h->workers = r->shared->workers;
     for (size_t i = 0; i < r->rolling.count; i++)
         add_processes(h, &r->rolling.process_slots[i]);
 }
@@ -462,7 +460,7 @@ void reconfigure_continue_upgrade(struct reconfigure *r, const struct handover *
 {
     struct config *c = NULL;
     struct err e = {0};
-    const uint64_t format = h->store_format != 0 ? h->store_format : store_compat_served(r->launch);
+    const uint64_t format = h->store_format;
     const bool has_older = r->shared->adopted_workers > 0 && format < STORE_FORMAT;
     atomic_store(&r->shared->scoreboard->worker_format, has_older ? (uint32_t)format : 0);
     r->upgraded_from = mem_strdup(h->from);

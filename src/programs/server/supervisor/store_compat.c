@@ -3,9 +3,8 @@
 #include "config/model/model.h"
 #include "process/launch_store.h"
 #include "state/store/store.h"
-#include "state/store/store_encryption.h"
 
-enum { NAMED_MAX = 5, UNSTATED_FORMAT = 8 };
+enum { NAMED_MAX = 5 };
 
 struct unsupported {
     uint64_t readable;
@@ -35,11 +34,6 @@ enum err_code store_compat_check(const struct launch *l, uint64_t readable, stru
     enum err_code rc = launch_store_open(l, STORE_READ_ONLY, &s, e);
     if (rc == ERR_OK)
         rc = store_read_begin(s, &r, e);
-    if (rc == ERR_OK && readable < STORE_ENCRYPTION_FORMAT &&
-        store_encryption_active(r).text[0] != '\0') {
-        rc = err_set(e, ERR_CONFLICT,
-                     "this version cannot read an encrypted store: set storage.decrypt first");
-    }
     if (rc == ERR_OK && store_format(r) > readable) {
         struct unsupported n = {.readable = readable};
         buf_init(&n.names, (size_t)NAMED_MAX * MODEL_LABEL_SIZE);
@@ -52,18 +46,4 @@ enum err_code store_compat_check(const struct launch *l, uint64_t readable, stru
     store_read_end(r);
     store_close(s);
     return rc;
-}
-
-uint64_t store_compat_served(const struct launch *l)
-{
-    struct store *s = NULL;
-    struct store_read *r = NULL;
-    struct err e = {0};
-    uint64_t format = 0;
-    if (launch_store_open(l, STORE_READ_ONLY, &s, &e) == ERR_OK &&
-        store_read_begin(s, &r, &e) == ERR_OK)
-        format = store_format(r);
-    store_read_end(r);
-    store_close(s);
-    return format > UNSTATED_FORMAT ? format : UNSTATED_FORMAT;
 }

@@ -43,7 +43,6 @@
 #include "programs/server/supervisor/config_reload.h"
 #include "programs/server/supervisor/dev_mode.h"
 #include "programs/server/supervisor/handover.h"
-#include "programs/server/supervisor/handover_store.h"
 #include "programs/server/supervisor/memory_plan.h"
 #include "programs/server/supervisor/port_broker.h"
 #include "programs/server/supervisor/readiness.h"
@@ -416,15 +415,12 @@ static bool open_ports(struct supervisor *sv, struct err *e)
     return sv->ports != NULL && sockets_open_wakeups(&sv->sockets, &sv->launch, e) == ERR_OK;
 }
 
-/* h is NULL at startup. */
-static bool hold_store(struct supervisor *sv, const struct handover *h, struct err *e)
+static bool hold_store(struct supervisor *sv, struct err *e)
 {
     int *fds = sv->sockets.fds + SOCKETS_STORE;
     sv->launch.store_dir = sv->storage.path;
     sv->storage_dir = mem_strdup(sv->launch.config->storage_dir);
     sv->files = launch_store_files(&sv->launch, sv->storage_dir, fds);
-    if (h != NULL)
-        handover_store_recover(h, &sv->files);
     if (store_files_hold(&sv->files, e) != ERR_OK)
         return false;
     memcpy(fds, sv->files.fds, sizeof(sv->files.fds));
@@ -450,9 +446,9 @@ static bool prepare(struct supervisor *sv, struct err *e)
     config_reload_fit_fd_limit(l->config, l->workers, NULL);
     if (sandbox_check(l->config, e) != ERR_OK ||
         storage_dir_acquire(l->config, &sv->storage, e) != ERR_OK ||
-        offline_mode_copy_store(l->config, sv->storage.path, e) != ERR_OK ||
-        !hold_store(sv, NULL, e) || buffer_dir_check(l->config, e) != ERR_OK ||
-        server_keys_check(l->config, l, e) != ERR_OK || sockets_bind(&sv->sockets, l, e) != ERR_OK)
+        offline_mode_copy_store(l->config, sv->storage.path, e) != ERR_OK || !hold_store(sv, e) ||
+        buffer_dir_check(l->config, e) != ERR_OK || server_keys_check(l->config, l, e) != ERR_OK ||
+        sockets_bind(&sv->sockets, l, e) != ERR_OK)
         return false;
     if (self_signed_fill(l->config, l->store_dir, e) != ERR_OK)
         return false;
@@ -523,14 +519,12 @@ static bool take_over_from(struct supervisor *sv, struct handover *h, struct err
     if (launch_read(h->sockets.fds[LAUNCH_FD_SETTINGS], &sv->launch, e) != ERR_OK)
         return false;
     free(sv->launch.store_dir);
-    const struct config *c = sv->launch.config;
-    handover_recover_lock(h, c->storage == CONFIG_STORAGE_FILE ? c->storage_dir : h->storage.path);
     sv->sockets = h->sockets;
     sv->storage = h->storage;
     handover_keep_open(h, false);
     h->storage.path = NULL;
-    const bool ok = hold_store(sv, h, e) && inherit_shared_memory(sv, &foreign_scoreboard, e) &&
-                    open_ports(sv, e);
+    const bool ok =
+        hold_store(sv, e) && inherit_shared_memory(sv, &foreign_scoreboard, e) && open_ports(sv, e);
     if (ok) {
         config_reload_fit_fd_limit(sv->launch.config, sv->launch.workers, sv->launch.config);
         init_slots(sv);

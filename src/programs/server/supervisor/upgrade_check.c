@@ -20,7 +20,6 @@
 #include "core/io/loop.h"
 #include "core/io/timeout.h"
 #include "core/io/work_limit.h"
-#include "process/launch_store.h"
 #include "programs/server/supervisor/handover.h"
 #include "programs/server/supervisor/store_compat.h"
 #include "state/store/store.h"
@@ -104,6 +103,7 @@ char *upgrade_check_find_program(const char *argv0)
 }
 
 static const char STORE_LINE[] = "store-format ";
+/* UNTIL 0.4: without this line, 0.3.0 rejects the upgrade if its folder in shared memory is gone. */
 static const char FILES_LINE[] = "\nstore-files\n";
 
 /* UNTIL 0.4: 0.3.0 writes handover format 1, like all releases before it. But only its
@@ -165,7 +165,7 @@ static void finish(struct upgrade_check *c, const struct err *e)
 
 static bool run_step(struct upgrade_check *c, struct err *e);
 
-/* Parses the store format line, which the first release does not print. */
+/* Parses the store format line. A program without it reads no current store. */
 static uint64_t readable_format(const char *text)
 {
     const char *line = strchr(text, '\n');
@@ -181,16 +181,9 @@ static uint64_t readable_format(const char *text)
 static bool can_serve_store(const struct upgrade_check *c, const char *text, struct err *e)
 {
     const uint64_t readable = readable_format(text);
-    if (c->launch == NULL)
+    if (c->launch == NULL || readable >= STORE_FORMAT ||
+        store_compat_check(c->launch, readable, e) == ERR_OK)
         return true;
-    if (strstr(text, FILES_LINE) == NULL && !launch_store_is_named(c->launch)) {
-        (void)err_set(e, ERR_CONFLICT,
-                      "this version opens the store through %s, which was removed or replaced: a "
-                      "restart is needed",
-                      c->launch->store_dir);
-    } else if (readable >= STORE_FORMAT || store_compat_check(c->launch, readable, e) == ERR_OK) {
-        return true;
-    }
     err_context(e, "%s (%s)", c->program, c->version);
     return false;
 }

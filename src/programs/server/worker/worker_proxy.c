@@ -93,15 +93,6 @@ static bool has_state(void *user, struct str ns)
     return replica_has_state(w->replica, ns);
 }
 
-static uint64_t oldest_format(void *user)
-{
-    const struct worker *w = user;
-    const uint32_t own = atomic_load(&w->scoreboard->worker_format);
-    const uint32_t others = atomic_load(&w->scoreboard->cluster_format);
-    const uint32_t format = own != 0 ? own : STORE_FORMAT;
-    return others != 0 && others < format ? others : format;
-}
-
 static bool serves_http3(void *user, uint16_t port)
 {
     const struct worker *w = user;
@@ -213,7 +204,6 @@ void worker_proxy_open(struct worker *w)
     options.session_revision = session_revision;
     options.callers_revision = callers_revision;
     options.has_state = w->launch->state_store != NULL ? has_state : NULL;
-    options.oldest_format = oldest_format;
     options.serves_http3 = c->proxy.enable_http3 ? serves_http3 : NULL;
     options.find_country = c->proxy.geoip_file[0] != '\0' ? worker_geoip_find : NULL;
     if (offline_is_on && options.find_country != NULL)

@@ -37,8 +37,6 @@ enum {
     LEASE_MARGIN_MS = 10 * 1000, /* for the writes before and after it, and clock skew */
     LEASE_WAIT_MS = 2000,        /* for the result of another node */
     LEASE_POLL_MS = 50,
-    LEASE_FORMAT = 5, /* nodes of older store formats refresh without a lease */
-    OLD_NODE_WAIT_MS = 1500,
     SAVE_RETRY_MS = 1000,
     SAVE_TRIES_MAX = 30,
 };
@@ -411,15 +409,6 @@ static void on_leased(void *user, const struct engine_result *result)
     }
 }
 
-/* An older node may be refreshing the session now, and a lease would make its write fail. */
-static bool yields_to_old_node(const struct token_refresh *n)
-{
-    struct engine_status status;
-    engine_status_get(n->owner->sessions_store.engine, &status);
-    return status.oldest_format != 0 && status.oldest_format < LEASE_FORMAT &&
-           waited_ms(n) < OLD_NODE_WAIT_MS;
-}
-
 static void acquire(struct token_refresh *n)
 {
     const int64_t now = now_wall_ms();
@@ -431,7 +420,7 @@ static void acquire(struct token_refresh *n)
     const bool holder_is_slow = lease_left_ms > 0 && lease_ms(n) - lease_left_ms > LEASE_WAIT_MS;
     if (!is_due || holder_is_slow) {
         finish(n);
-    } else if (lease_left_ms > 0 || yields_to_old_node(n)) {
+    } else if (lease_left_ms > 0) {
         wait_for_other_node(n);
     } else {
         set_lease(n);

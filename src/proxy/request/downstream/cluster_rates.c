@@ -3,8 +3,7 @@
  * with a pending report.
  *
  * A report has three u64 values (core/io/ipc.h) per bucket: its name, and the two durations for
- * node_rate_charge(). A module's bucket has six: name, cost, 0, maximum debt, owner tag, 0. An
- * earlier release skips both triples, because of their zeros. */
+ * node_rate_charge(). A module's bucket has six: name, cost, 0, maximum debt, owner tag, 0. */
 #include "proxy/request/downstream/cluster_rates.h"
 
 #include <stdlib.h>

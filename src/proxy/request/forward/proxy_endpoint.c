@@ -17,7 +17,6 @@
 #include "proxy/upstream/upstream_transport.h"
 
 enum { HASH_DIGITS = 16, ID_SIZE = 2 * HASH_DIGITS + 1 };
-enum { FIRST_FORMAT = 12 }; /* the store format of the first version that knows endpoint IDs */
 
 struct id {
     uint64_t url;     /* 0: none */
@@ -219,18 +218,12 @@ static bool has_other_addresses(const struct proxy_request *r, const char *peer)
            count_family(&answer, strchr(peer, ':') != NULL ? AF_INET6 : AF_INET) > 1;
 }
 
-/* An ID would break its session on a worker or node that does not know IDs. */
-static bool is_known_everywhere(const struct proxy_options *o)
-{
-    return o->oldest_format == NULL || o->oldest_format(o->store_user) >= FIRST_FORMAT;
-}
-
 void proxy_endpoint_on_response(struct proxy_request *r)
 {
     struct proxy_endpoint *e = r->endpoint;
     const struct proxy_attempt *a = &r->attempt;
     const struct catalog_service *s = r->service;
-    if (!a->balancer.selected || !is_known_everywhere(&r->proxy->options))
+    if (!a->balancer.selected)
         return;
     const struct upstream_url *url = &s->urls[a->balancer.index];
     const char *peer = a->up != NULL ? a->up->peer.address : "";

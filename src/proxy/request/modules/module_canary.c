@@ -46,17 +46,6 @@ static void roll_back(struct proxy_request *r, uint64_t key, struct str module,
              route->ns, STR_ARG(module), route->name, STR_ARG(version_of), why);
 }
 
-static bool is_rolled_back(struct proxy_request *r, const struct catalog_canary *t)
-{
-    if (node_canaries_is_rolled_back(canary_table(r), t->key))
-        return true;
-    if (!node_canaries_is_rolled_back(canary_table(r), t->former_key))
-        return false;
-    roll_back(r, t->key, str_of(t->module->name), str_of(t->module->version_of),
-              "it was rolled back before the upgrade");
-    return true;
-}
-
 /* Any number of requests may wait for a program to start. */
 static bool is_warm(const struct route_modules *program, uint32_t *requests)
 {
@@ -70,7 +59,8 @@ struct route_modules *module_canary_choose(struct proxy_request *r)
     const struct model_module *m = t->module;
     struct route_modules *program = NULL;
     struct err e = {0};
-    if (r->proxy->options.node == NULL || t->link_failed || is_rolled_back(r, t))
+    if (r->proxy->options.node == NULL || t->link_failed ||
+        node_canaries_is_rolled_back(canary_table(r), t->key))
         return NULL;
     const struct str caller = r->caller != NULL ? r->caller->id : client_ip_address(r);
     const bool is_new = traffic_selector_matches(&t->selector, r->down->request, caller);

@@ -2,7 +2,7 @@
 
 #include "core/shm/node_health.h"
 
-/* A change goes uncounted if its process is killed, or is of an earlier release. */
+/* A change goes uncounted if its process is killed. */
 enum { MAX_AGE_MS = 100 };
 
 void health_summary_update(struct health_summary *s, const struct node_health *health,

@@ -363,8 +363,6 @@ static enum err_code make_plan(struct change *c)
  * domains. */
 static void check_hosts(struct change *c)
 {
-    struct engine_status status = {0};
-    engine_status_get(c->sink->engine, &status);
     const struct change_hosts_request request = {
         .view = c->view,
         .claims = c->sink->claims,
@@ -374,7 +372,6 @@ static void check_hosts(struct change *c)
         .is_restore = c->is_restore,
         .is_config = strcmp(c->source, "config") == 0,
         .default_namespace = c->sink->options.default_namespace,
-        .has_older_nodes = status.oldest_format != 0 && status.oldest_format < CHANGE_HOSTS_FORMAT,
         .result = &c->result,
     };
     change_limits_check(&request);

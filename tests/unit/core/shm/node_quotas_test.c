@@ -158,7 +158,7 @@ static void store_foreign(struct world *w, int64_t sum, uint64_t write_id)
     w->stored.revision++;
 }
 
-static void test_late_write_of_an_earlier_release_is_repaired(void **state)
+static void test_lost_record_is_written_again(void **state)
 {
     struct world *w = *state;
     const struct node_quotas_booking b = booking(w, 'a', 0);
@@ -168,7 +168,7 @@ static void test_late_write_of_an_earlier_release_is_repaired(void **state)
     assert_int_equal(flush(w), 1);
     commit(w);
     assert_int_equal(flush(w), 0);
-    store_foreign(w, 1, 0);
+    w->stored = (struct node_quotas_stored){0};
     node_quotas_refresh(&w->q, b.key, &w->loader);
     assert_int_equal(collect(w), 2);
 }
@@ -259,8 +259,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_block_returns_with_the_stored_record, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_full_namespace_begins_no_count, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_late_write_of_an_earlier_release_is_repaired, set_up,
-                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_lost_record_is_written_again, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_bookings_move_on_top_of_a_newer_record, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_unconfirmed_write_counts_once, set_up, tear_down),

@@ -32,16 +32,21 @@ static void test_an_upgraded_node_counts_at_once(void **state)
     node_formats_finish(&f);
 }
 
-/* A node of any version has no description at first. */
-static void test_a_node_without_a_description_counts_only_while_it_is_live(void **state)
+static void test_only_the_last_release_and_later_ones_pass(void **state)
 {
     (void)state;
-    struct node_formats f = {0};
-    add(&f, "a", "");
-    assert_int_equal(node_formats_oldest(&f, 1), 3);
-    node_formats_begin(&f, 1);
-    assert_int_equal(node_formats_oldest(&f, 1), 0);
-    node_formats_finish(&f);
+    static const struct {
+        const char *description;
+        enum err_code code;
+    } cases[] = {{"{\"format\": 15}", ERR_UNAVAILABLE},
+                 {"{}", ERR_UNAVAILABLE},
+                 {"", ERR_UNAVAILABLE},
+                 {"{\"format\": 16}", ERR_OK},
+                 {"{\"format\": 17}", ERR_OK}};
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        const struct shared_log_node node = {STR("a"), str_of(cases[i].description)};
+        assert_int_equal(node_formats_check(&node, NULL), cases[i].code);
+    }
 }
 
 int main(void)
@@ -49,7 +54,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_an_old_node_counts_for_a_while_after_it_left),
         cmocka_unit_test(test_an_upgraded_node_counts_at_once),
-        cmocka_unit_test(test_a_node_without_a_description_counts_only_while_it_is_live),
+        cmocka_unit_test(test_only_the_last_release_and_later_ones_pass),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -23,9 +23,7 @@ static bool is_restricted(const struct change_hosts_request *r, const struct cha
         return d->cert_restricted;
     if (part->before != NULL && has_same_certificate(d, &part->before->domain))
         return part->before->domain.cert_restricted;
-    /* Older nodes cannot store the mark, and share every certificate. A renewal must not fail
-     * during an upgrade, so it counts as written before the upgrade. */
-    return !is_admin && !r->has_older_nodes && (d->acme || d->cert[0] != '\0');
+    return !is_admin && (d->acme || d->cert[0] != '\0');
 }
 
 static void set_restricted(const struct change_hosts_request *r, const struct change_part *part)

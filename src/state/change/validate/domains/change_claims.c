@@ -123,8 +123,7 @@ static bool on_namespace(void *user, struct str key, struct str value)
     return true;
 }
 
-/* The commit engine tracks ranges per kind and namespace, so this takes one guard per namespace.
- * Older nodes track the same ranges. */
+/* The commit engine tracks ranges per kind and namespace, so this takes one guard per namespace. */
 void change_claims_guard(const struct change_claims *c, struct change_view *v)
 {
     struct guarding g = {v, c->revision};

@@ -9,9 +9,6 @@
  * namespaces. */
 enum { CHANGE_HOSTS_SCANNED_MAX = 100 };
 
-/* The store format that has patternTiers and certRestricted. */
-enum { CHANGE_HOSTS_FORMAT = 5 };
-
 /* A request that passed change_check_run(). All members are borrowed. */
 struct change_hosts_request {
     struct change_view *view;
@@ -22,7 +19,6 @@ struct change_hosts_request {
     bool is_restore;
     bool is_config;         /* proxy.init_resources */
     bool default_namespace; /* "default" serves hosts without a domain */
-    bool has_older_nodes;   /* some cluster node does not support CHANGE_HOSTS_FORMAT */
     struct change_result *result;
 };
 

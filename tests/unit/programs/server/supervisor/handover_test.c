@@ -3,8 +3,6 @@
 #include "core/base/mem.h"
 #include "core/io/shm.h"
 #include "programs/server/supervisor/handover.h"
-#include "state/store/store_lock.h"
-#include "state/store/store_temp.h"
 #include "testing.h"
 
 static void test_round_trip(void **state)
@@ -48,33 +46,6 @@ static void test_round_trip(void **state)
     assert_int_equal(got.v[1].identity.slot, 7);
     assert_true(got.v[1].drains);
     handover_finish(&got);
-    handover_finish(&h);
-}
-
-/* An earlier release adopts one draining process per worker, and only in the slots that it has. */
-static void test_list_for_earlier_releases(void **state)
-{
-    (void)state;
-    static struct handover h;
-    h = (struct handover){.from = mem_strdup("1"), .storage.path = mem_strdup("/a"), .workers = 2};
-    const struct handover_process processes[] = {
-        {.identity = {LAUNCH_WORKER, 1, 1}, .pid = 100, .drains = true},
-        {.identity = {LAUNCH_WORKER, 1, 3}, .pid = 101, .drains = true},
-        {.identity = {LAUNCH_WORKER, 1, 5}, .pid = 102},
-    };
-    for (size_t i = 0; i < 3; i++)
-        vec_push(&h, processes[i]);
-    struct err e = {0};
-    int fd = -1;
-    size_t len = 0;
-    assert_int_equal(handover_write(&h, &fd, &e), ERR_OK);
-    char *text = shm_get_text(fd, &len, &e);
-    assert_non_null(strstr(text,
-                           "\"processes\":["
-                           "{\"role\":2,\"index\":1,\"slot\":3,\"pid\":101,\"drains\":true},"
-                           "{\"role\":2,\"index\":1,\"slot\":1,\"pid\":102,\"drains\":false}]"));
-    free(text);
-    (void)close(fd);
     handover_finish(&h);
 }
 
@@ -130,61 +101,12 @@ static void test_open_over_exec(void **state)
     (void)close(fds[1]);
 }
 
-/* The lock's descriptor number refers to another file. The control process may still hold the
- * lock. */
-static void test_recovers_a_lost_lock(void **state)
-{
-    (void)state;
-    for (int held = 0; held <= 1; held++) {
-        char dir[STORE_TEMP_SIZE];
-        struct err e = {0};
-        int fd = -1;
-        int ready[2];
-        char byte = 0;
-        store_temp_create(dir);
-        assert_int_equal(store_lock(dir, &fd, &e), ERR_OK);
-        assert_int_equal(pipe2(ready, O_CLOEXEC), 0);
-        const pid_t control = fork();
-        if (control == 0) {
-            const int end = fcntl(ready[1], F_DUPFD, 100);
-            (void)(held ? dup2(fd, LAUNCH_FD_LOCK) : close(LAUNCH_FD_LOCK));
-            (void)(fd != LAUNCH_FD_LOCK ? close(fd) : 0);
-            (void)write(end, "x", 1);
-            for (;;)
-                (void)pause();
-        }
-        (void)close(fd);
-        assert_int_equal(read(ready[0], &byte, 1), 1);
-        int other = open("/dev/null", O_RDONLY | O_CLOEXEC);
-        struct handover h = {.storage = {.path = dir, .lock_fd = other}};
-        vec_push(&h,
-                 ((struct handover_process){.identity = {LAUNCH_CONTROL, 0, 0}, .pid = control}));
-        handover_recover_lock(&h, dir);
-        assert_true(h.storage.lock_fd >= 0 && h.storage.lock_fd != other);
-        assert_int_equal(h.sockets.fds[LAUNCH_FD_LOCK], h.storage.lock_fd);
-        assert_int_equal(kill(control, SIGKILL), 0);
-        assert_int_equal(waitpid(control, NULL, 0), control);
-        assert_int_equal(store_lock(dir, &fd, &e), ERR_CONFLICT); /* the handover holds it */
-        const int found = h.storage.lock_fd;
-        handover_recover_lock(&h, dir);
-        assert_int_equal(h.storage.lock_fd, found);
-        vec_finish(&h);
-        (void)close(found);
-        (void)close(other);
-        (void)close(ready[0]);
-        (void)close(ready[1]);
-        store_temp_remove(dir);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_round_trip),
-        cmocka_unit_test(test_list_for_earlier_releases),
         cmocka_unit_test(test_rejects_invalid_data),
         cmocka_unit_test(test_open_over_exec),
-        cmocka_unit_test(test_recovers_a_lost_lock),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
