@@ -213,17 +213,15 @@ test('too little address space ends the start with one line', { skip: SANITIZED 
     });
 });
 
-test('SIGUSR2 refuses a program that does not know all that is stored', async () => {
+test('SIGUSR2 refuses a program that cannot read the store', async () => {
     await withHome(async (home) => {
         const program = join(home, 'dgate-server');
         copyFileSync(SERVER, program);
         await withGateway({ workers: 1 }, async (gateway) => {
-            await gateway.put('service', { name: 'newer', urls: ['http://127.0.0.1:1'], hideVia: true });
-            // As the first release answers.
-            writeFileSync(`${program}.new`, '#!/bin/sh\n[ "$1" = --check ] || echo dgate-upgrade 1 2 0.1.0\n', { mode: 0o755 });
+            writeFileSync(`${program}.new`, '#!/bin/sh\n[ "$1" = --check ] || printf "dgate-upgrade 1 2 9.9.9\\nstore-format 15\\n"\n', { mode: 0o755 });
             renameSync(`${program}.new`, program);
             gateway.child.kill('SIGUSR2');
-            await until('it is refused', () => /upgrade failed, .*does not support some stored resources: see service default\/newer\n/.test(gateway.log));
+            await until('it is refused', () => /upgrade failed, .*cannot read store format 16\n/.test(gateway.log));
             assert.equal((await gateway.admin('GET', '/readyz')).status, 200);
         }, { command: [program] });
     });

@@ -186,7 +186,7 @@ test('what cannot take over is refused and all goes on', async (t) => {
                 ['#!/bin/sh\necho broken beyond repair >&2\nexit 1\n', /the new program: broken beyond repair[^]*ended with exit status 1/],
                 ['#!/bin/sh\nexit 0\n', /does not report which versions it can take over from/],
                 ['#!/bin/sh\necho dgate-upgrade 1000 1001 9.9.9\n', /\(9\.9\.9\) cannot take over from this version: a restart is needed/],
-                ['#!/bin/sh\nif [ "$1" = --upgrade-version ]; then echo dgate-upgrade 1 2 9.9.9; exit 0; fi\necho "$3:1: no such key"; exit 1\n',
+                ['#!/bin/sh\nif [ "$1" = --upgrade-version ]; then echo dgate-upgrade 1 2 9.9.9; echo store-format 99; exit 0; fi\necho "$3:1: no such key"; exit 1\n',
                     /the new program: \S+dgate\.json:1: no such key[^]*--check ended with exit status 1/],
                 ['#!/bin/sh\nseq 51\nexit 1\n', /the new program: 50\n.*output may be truncated/],
                 ['#!/bin/sh\nseq -f %01000g 20 | while read -r line; do echo "$line"; done\nexit 1\n', /output may be truncated/],
@@ -201,7 +201,7 @@ test('what cannot take over is refused and all goes on', async (t) => {
             for (const [text, expected] of rows) {
                 const interpreter = join(gateway.dir, 'interpreter');
                 // Removes itself with the second question, so that the execve() after it fails.
-                writeFileSync(interpreter, `#!/bin/sh\ncase "$2" in --upgrade-version) echo dgate-upgrade 1 2 9.9.9;; *) rm "$0";; esac\n`, { mode: 0o755 });
+                writeFileSync(interpreter, `#!/bin/sh\ncase "$2" in --upgrade-version) echo dgate-upgrade 1 2 9.9.9; echo store-format 99;; *) rm "$0";; esac\n`, { mode: 0o755 });
                 installScript(gateway, text.replace('INTERPRETER', interpreter));
                 const log = await upgrade(gateway, /upgrade failed, version \S+ keeps running: .*\n/);
                 assert.match(log, expected);

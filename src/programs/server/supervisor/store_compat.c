@@ -38,8 +38,8 @@ enum err_code store_compat_check(const struct launch *l, uint64_t readable, stru
         struct unsupported n = {.readable = readable};
         buf_init(&n.names, (size_t)NAMED_MAX * MODEL_LABEL_SIZE);
         store_each(r, STORE_META, STR("needs\0"), STR(""), add_if_unsupported, &n);
-        rc = err_set(e, ERR_CONFLICT,
-                     "this version does not support some stored resources: see %.*s%s",
+        rc = err_set(e, ERR_CONFLICT, "this version cannot read store format %llu%s%.*s%s",
+                     (unsigned long long)store_format(r), n.count > 0 ? ": see " : "",
                      STR_ARG(buf_str(&n.names)), n.count > NAMED_MAX ? " and others" : "");
         buf_finish(&n.names);
     }

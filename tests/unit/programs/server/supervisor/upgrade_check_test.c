@@ -75,7 +75,7 @@ static void test_scripts(void **state)
     }
 }
 
-/* The new binary must support the store's format. The first release does not report one. */
+/* The new binary must support the store's format. */
 static void test_store_format(void **state)
 {
     (void)state;
@@ -86,7 +86,7 @@ static void test_store_format(void **state)
     } cases[] = {
         {"#!/bin/sh\necho dgate-upgrade 1 2 9.9\n", 1, NULL},
         {"#!/bin/sh\necho dgate-upgrade 1 2 9.9\n", 2,
-         "(9.9): this version does not support some stored resources: see service default/new"},
+         "(9.9): this version cannot read store format 2: see service default/new"},
         {"#!/bin/sh\necho dgate-upgrade 1 2 9.9\necho store-format 1\n", 2, "service default/new"},
         {"#!/bin/sh\necho dgate-upgrade 1 2 9.9\necho store-format 2\n", 2, NULL},
         {"#!/bin/sh\necho dgate-upgrade 1 2 9.9\necho store-format 12\n", 2, NULL},
