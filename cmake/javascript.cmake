@@ -114,20 +114,8 @@ add_custom_command(
     COMMENT "Bundling js/compiler/main.ts"
     VERBATIM)
 dgate_js_embed_gzip(DGATE_JS_OBJECTS compiler ${DGATE_JS_DIR}/compiler.js)
-# The prelude of the modules that the validator generates, which the validator imports as text.
-set(guard ${DGATE_JS_DIR}/guard.txt)
-add_custom_command(
-    OUTPUT ${guard}
-    COMMAND ${DGATE_ESBUILD} ${CMAKE_SOURCE_DIR}/js/validator/guard/main.ts --bundle --minify --format=cjs
-        --platform=browser --target=safari16.4 --charset=ascii --legal-comments=none --log-level=error --outfile=${guard}
-    DEPENDS ${DGATE_JS_SOURCES} ${CMAKE_SOURCE_DIR}/package-lock.json
-    WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}
-    COMMENT "Bundling js/validator/guard/main.ts"
-    VERBATIM)
 set(DGATE_JS_GZIP ON)
-set(DGATE_JS_EXTRA_DEPENDS ${guard})
-dgate_js_bundle(DGATE_JS_OBJECTS validator validator/main.ts ${script} --alias:dgate-guard=${guard})
-set(DGATE_JS_EXTRA_DEPENDS "")
+dgate_js_bundle(DGATE_JS_OBJECTS validator validator/main.ts ${script})
 set(DGATE_JS_GZIP OFF)
 # Shipped modules: js/policies/NAME.ts, compiled like an uploaded module, as js_policy_NAME.
 # The files that it imports from js/policies/NAME/ are joined with it, for users to copy.

@@ -5,7 +5,8 @@ import type { ErrorObject, Options, ValidateFunction } from "ajv";
 import addFormats from "ajv-formats";
 import { makeAjv } from "./dialects";
 import { addExactKeywords, addMultipleOf, exactText, parseExactly } from "./numbers";
-import { GENERATORS } from "./policies";
+import type { Section } from "./request_check";
+import { checkSection } from "./requests";
 
 declare const globalThis: { dgateValidate: (request: string) => string };
 
@@ -18,8 +19,7 @@ interface ValidateRequest {
     id: number;
     schema: unknown;
     documents: unknown[];
-    policy?: string; // with section, instead of both
-    section: object;
+    section?: Section; // instead of both
 }
 
 type Compiled = { validate: ValidateFunction } | { problems: Problem[] };
@@ -82,7 +82,7 @@ function check(validate: ValidateFunction, documents: unknown[], index: number):
 globalThis.dgateValidate = (text) => {
     const { value, exact } = parseExactly(text);
     const request = value as ValidateRequest;
-    if (request.policy !== undefined) return JSON.stringify({ id: request.id, ...GENERATORS[request.policy](request.section) });
+    if (request.section !== undefined) return JSON.stringify({ id: request.id, ok: true, problems: checkSection(request.section) });
     const problems: Problem[] = [];
     const schema = compiled(request.schema, exact);
     if ("problems" in schema) problems.push(...schema.problems);

@@ -31,20 +31,10 @@ export const textOf = (bytes: ArrayBuffer): string => new TextDecoder("utf-8", {
 
 export const notJson = (error: unknown): Violation => ["body", "is not JSON", undefined, (error as Error).message.slice(0, 200)];
 
-const checkPlainJson: BodyCheck = (bytes, check) => {
-    let value: unknown;
-    try {
-        value = JSON.parse(textOf(bytes));
-    } catch (error) {
-        return notJson(error);
-    }
-    return check(value, bytes.byteLength);
-};
-
 // Methods that may omit the body. A body that is present is still validated.
 const BODILESS = /^(?:GET|HEAD|DELETE|OPTIONS|TRACE)$/;
 
-export function describe(message: string, detail: unknown, isAlternative: boolean, stringify: (value: unknown) => string = JSON.stringify): string {
+export function describe(message: string, detail: unknown, isAlternative: boolean, stringify: (value: unknown) => string): string {
     const text = `${message}${detail === undefined ? "" : `: ${stringify(detail).slice(0, 200)}`}`;
     return isAlternative ? `${text}, or match another alternative` : text;
 }
@@ -123,7 +113,7 @@ export function checkParameters(ctx: DGateContext, part: Part, checks: Checks): 
     return check(parameters, 0);
 }
 
-export function modifier(checks: Checks, checkJson = checkPlainJson): (ctx: DGateContext) => void {
+export function modifier(checks: Checks, checkJson: BodyCheck): (ctx: DGateContext) => void {
     const parts = PARTS.filter((part) => checks[part] !== undefined);
     return (ctx) => {
         const request = ctx.request();

@@ -78,8 +78,7 @@ struct model_ints {
 
 struct model_namespace {
     char *name;
-    json_t *policies;      /* see policies.h; NULL: omitted in the input */
-    json_t *policy_module; /* see policies_field.is_compiled; may be NULL; not part of the API */
+    json_t *policies;                   /* see policies.h; NULL: omitted in the input */
     struct model_strings allowed_hosts; /* host patterns; empty: any host */
     json_t *rate_limits;                /* by name (rate_limits.h); NULL: none */
     struct model_strings modules;       /* for all its routes (namespace_modules.h) */
@@ -357,7 +356,6 @@ struct model_route {
     struct model_route_rates rates;
     struct model_route_docs docs;
     json_t *policies; /* as in a namespace */
-    json_t *policy_module;
     struct model_strings tags;
 };
 
@@ -598,6 +596,10 @@ void model_inherit_omitted(struct model_resource *r, const struct model_resource
 bool model_field_was_omitted(const struct model_resource *r, const char *name);
 
 void model_destroy(struct model_resource *r);
+
+/* A stored route or namespace may have this field, which decoding skips. Up to 0.3.0, it got the
+ * code that ajv generates for the validate policy. */
+#define MODEL_UNUSED_FIELD "validator"
 
 enum model_target {
     MODEL_TO_API,    /* camelCase; secrets and private keys redacted; no compiled form */

@@ -115,34 +115,34 @@ static struct model_resource *make_route(const json_t *fields, const json_t *ser
     return decode_resource(MODEL_ROUTE, fields, ROUTE_NAME, more, problems);
 }
 
-/* Checks the schemas of a policy section by compiling it, as a server does. */
-static bool compile_policy(const struct harness *s, struct model_resource *route,
-                           struct model_problems *problems)
+/* Checks the schemas of a policy section, as a server does. */
+static bool check_policy(const struct harness *s, const struct model_resource *route,
+                         struct model_problems *problems)
 {
     const char *path = NULL;
-    json_t *section = policies_compiled_section(route->route.policies, &path);
+    json_t *section = policies_section_with_schemas(route->route.policies, &path);
     struct err e = {.msg = "the validator is not available"};
     json_t *response = NULL;
     if (section == NULL)
         return true;
     if (s->validator != NULL) {
-        json_t *request = json_pack("{s:b, s:i, s:s, s:O}", "jsonSchema", 1, "id", 1, "policy",
-                                    path, "section", section);
+        json_t *request =
+            json_pack("{s:b, s:i, s:O}", "jsonSchema", 1, "id", 1, "section", section);
         response = compiler_client_call(s->validator, request, &e);
     }
     const json_t *problem = json_array_get(json_object_get(response, "problems"), 0);
-    route->route.policy_module = json_incref(json_object_get(response, "compiled"));
+    const bool ok = json_get_bool(response, "ok") && problem == NULL;
     const char *at = json_get_string(problem, "path");
     const char *text = json_get_string(problem, "text");
     if (at != NULL) {
         model_problems_add(problems, at, "%s", text);
-    } else if (route->route.policy_module == NULL) {
+    } else if (!ok) {
         char field[POLICIES_PATH_SIZE];
         (void)snprintf(field, sizeof(field), "policies.%s", path);
         model_problems_add(problems, field, "%s", text != NULL ? text : e.msg);
     }
     json_decref(response);
-    return route->route.policy_module != NULL;
+    return ok;
 }
 
 struct chain_report {
@@ -194,7 +194,7 @@ static bool fill_catalog(struct harness_route *r, const json_t *fields, const js
             ? decode_resource(MODEL_SERVICE, service, SERVICE_NAME, json_object(), problems)
             : NULL;
     if (route == NULL || ns == NULL || (s == NULL && service != NULL) ||
-        !compile_policy(r->harness, route, problems) ||
+        !check_policy(r->harness, route, problems) ||
         (fields != NULL && !check_chain(route, modules, problems))) {
         model_destroy(route);
         model_destroy(ns);

@@ -36,10 +36,10 @@
  *              "problems": [{"document": 0, "text": "data/age must be integer"}]}
  * A problem without "document" concerns the schema; then no document is checked.
  *
- * Compile a policy section to a module (js/validator/policies.ts has the generators):
- *   Request:  {"jsonSchema": true, "id": n, "policy": NAME, "section": {...}}
- * The response is as for a module, but a problem has "path" ("policies.validate.body") instead of
- * line and column. */
+ * Check the schemas of a section of the validate policy:
+ *   Request:  {"jsonSchema": true, "id": n, "section": {...}}
+ *   Response: {"id": n, "ok": true, "problems": [{"path": "policies.validate.body", "text": "..."}]}
+ */
 #ifndef SCRIPT_COMPILER_COMPILER_H
 #define SCRIPT_COMPILER_COMPILER_H
 

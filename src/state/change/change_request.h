@@ -116,9 +116,10 @@ struct change_host {
      * call. */
     void (*validate)(void *user, struct str ns, const char *label, const json_t *schema,
                      const json_t *documents, change_validated_fn done, void *done_user);
-    /* Compiles the section of a policy (policies_field.is_compiled) to a module. */
-    void (*compile_policy)(void *user, struct str ns, const char *label, const char *policy,
-                           const json_t *section, change_compiled_fn done, void *done_user);
+    /* Checks the schemas of a policy section (policies_field.has_schemas). Each problem has "path"
+     * and "text". */
+    void (*check_policy)(void *user, struct str ns, const char *label, const json_t *section,
+                         change_validated_fn done, void *done_user);
     /* Runs the top-level code of a compiled module (programs/runtime/trial_load.h). done gets at
      * most one problem, with "text" and maybe "file", "line" and "column". NULL: modules are not
      * tried. */

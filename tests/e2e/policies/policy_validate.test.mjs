@@ -1,5 +1,6 @@
 // The validate policy: request validation with JSON Schema.
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import http from 'node:http';
 import test, { after, before } from 'node:test';
 import zlib from 'node:zlib';
@@ -144,4 +145,28 @@ test('unusable schemas are rejected with the error location', () =>
             assert.equal(response.status, 400, JSON.stringify(validate));
             assertError(response, text);
         }
+    }));
+
+test('a route stores only its schemas, and the generated code in a backup of 0.3.0 is skipped', () =>
+    withGateway({ workers: 1 }, async (gateway) => {
+        const policies = { validate: { query: { required: ['q'] } } };
+        const route = { name: 'r', paths: ['/r'], methods: ['GET'], service: 's', policies };
+        const backup = async () => (await gateway.admin('GET', '/api/v1/backup')).json;
+        await gateway.put('service', { name: 's', urls: [url] });
+        await gateway.put('route', route);
+        const file = await backup();
+        assert.doesNotMatch(JSON.stringify(file), /"validator"/);
+
+        const validator = { js: 'exports.requestModifier=()=>{}', exports: ['requestModifier'], flavour: 'dgate1' };
+        const [stored] = file.routes;
+        file.routes = [{ ...stored, validator }, { ...stored, name: 'inherits', paths: ['/inherits'], policies: {} }];
+        file.namespaces = [{ name: 'default', policies: { validate: { query: { required: ['n'] } } }, validator }];
+        delete file.digest;
+        file.digest = createHash('sha256').update(JSON.stringify(file)).digest('hex');
+        const restored = await gateway.admin('POST', '/api/v1/restore', { file });
+        assert.equal(restored.status, 200, restored.text);
+        assert.equal((await gateway.proxy('/r')).json.error, "query must have required property 'q'");
+        assert.equal((await gateway.proxy('/inherits')).json.error, "query must have required property 'n'");
+        assert.doesNotMatch(JSON.stringify(await backup()), /"validator"/);
+        assert.match((await gateway.admin('PUT', '/api/v1/route', { ...route, validator })).text, /validator: unknown field/);
     }));

@@ -24,7 +24,6 @@ static const struct fields_field namespace_fields[] = {
     NAME_FIELD(namespace.name, "namespace"),
     POLICIES_FIELD(namespace.policies,
                    "policies for all routes of the namespace, such as cors, access and headers"),
-    POLICY_MODULE_FIELD(namespace.policy_module),
     {.name = "allowedHosts",
      .role = FIELDS_RESTRICTS,
      .alias = "allowed_hosts",

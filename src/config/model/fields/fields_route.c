@@ -380,7 +380,6 @@ static const struct fields_field route_fields[] = {
     POLICIES_FIELD(route.policies,
                    "route policies; a section replaces the namespace's section, and false "
                    "disables it"),
-    POLICY_MODULE_FIELD(route.policy_module),
     {.name = "summary",
      .role = FIELDS_NEUTRAL,
      .type = FIELDS_STRING,

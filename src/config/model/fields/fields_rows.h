@@ -70,13 +70,6 @@ enum { TEXT_MAX = 2048, SECRET_MAX = 65536, HOST_MAX = 253 };
         .type = FIELDS_POLICIES, .output = FIELDS_OMIT_EMPTY, AT(member), .since = 3,              \
         .doc = (text)                                                                              \
     }
-/* The stored name is part of the store format. */
-#define POLICY_MODULE_FIELD(member)                                                                \
-    {                                                                                              \
-        .name = "validator", .role = FIELDS_NEUTRAL, .type = FIELDS_JSON,                          \
-        .output = FIELDS_INTERNAL, AT(member), .since = 3,                                         \
-        .doc = "the module that a policy section compiles to"                                      \
-    }
 #define PEM_FILE "only a configuration file can name a file; give the PEM text instead"
 
 #endif

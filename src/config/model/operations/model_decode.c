@@ -555,7 +555,8 @@ static void collect_value(struct decoding *d, struct str key, const char *stable
 {
     const struct fields_field *f = fields_find(d->r->kind, key, d->source);
     if (f == NULL) {
-        unknown_field(d, key);
+        if (d->source != MODEL_FROM_STORE || !str_eq(key, STR(MODEL_UNUSED_FIELD)))
+            unknown_field(d, key);
         return;
     }
     struct given *g = &given[f - d->table.v];

@@ -85,39 +85,23 @@ json_t **policies_of(struct model_resource *r)
     return r->kind == MODEL_ROUTE ? &r->route.policies : NULL;
 }
 
-json_t **policies_module(struct model_resource *r)
-{
-    if (r->kind == MODEL_NAMESPACE)
-        return &r->namespace.policy_module;
-    return r->kind == MODEL_ROUTE ? &r->route.policy_module : NULL;
-}
-
 void policies_reset_to_omitted(struct model_resource *r)
 {
     json_t **policies = policies_of(r);
-    json_t **module = policies_module(r);
-    assert(policies != NULL && module != NULL);
+    assert(policies != NULL);
     json_decref(*policies);
-    json_decref(*module);
     *policies = NULL;
-    *module = NULL;
 }
 
 void policies_inherit_omitted(struct model_resource *r, const struct model_resource *stored)
 {
     json_t **slot = policies_of(r);
-    json_t **compiled = policies_module(r);
-    if (slot == NULL || compiled == NULL || *slot != NULL)
+    if (slot == NULL || *slot != NULL)
         return;
-    const bool is_route = r->kind == MODEL_ROUTE;
     json_t *before = NULL;
-    json_t *module = NULL;
-    if (stored != NULL) {
-        before = is_route ? stored->route.policies : stored->namespace.policies;
-        module = is_route ? stored->route.policy_module : stored->namespace.policy_module;
-    }
+    if (stored != NULL)
+        before = r->kind == MODEL_ROUTE ? stored->route.policies : stored->namespace.policies;
     *slot = before != NULL ? json_incref(before) : json_object();
-    *compiled = json_incref(module);
 }
 
 json_t *policies_value_at(const json_t *policies, const char *path)
@@ -213,11 +197,11 @@ int policies_format(const struct model_resource *r)
     return format;
 }
 
-json_t *policies_compiled_section(const json_t *policies, const char **path)
+json_t *policies_section_with_schemas(const json_t *policies, const char **path)
 {
     for (size_t i = 0; policy_schemas[i] != NULL; i++) {
         const struct policies_field *f = policy_schemas[i]->fields;
-        if (!f->is_compiled)
+        if (!f->has_schemas)
             continue;
         json_t *section = policies_value_at(policies, f->path);
         *path = f->path;

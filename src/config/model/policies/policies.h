@@ -82,9 +82,9 @@ struct policies_field {
     enum err_code (*check_target)(const struct model_resource *target, struct err *e);
     /* Older releases lacked check_target, so it only warns about references that they stored. */
     bool is_target_check_new;
-    /* SECTION: the script compiler turns it into the module at policies_module(). At most one
-     * row has this flag. */
-    bool is_compiled;
+    /* SECTION: a write checks its JSON Schemas (js/validator/requests.ts). At most one row has this
+     * flag. */
+    bool has_schemas;
     /* SECTION of a policy: what it does on a TCP route. It needs HTTP unless works_on_tcp. If such
      * a route inherits a guard that needs HTTP, it is closed. */
     bool works_on_tcp;
@@ -160,9 +160,8 @@ const struct policies_field *policies_field_at(const char *path);
 /* Returns the value at a path such as "cors.maxAge", or NULL. policies may be NULL. */
 json_t *policies_value_at(const json_t *policies, const char *path);
 
-/* Returns the section that the script compiler turns into a module, or NULL. Sets *path to the path
- * of its row. */
-json_t *policies_compiled_section(const json_t *policies, const char **path);
+/* Returns the section whose row is marked has_schemas, or NULL. Sets *path to the path of that row. */
+json_t *policies_section_with_schemas(const json_t *policies, const char **path);
 
 /* Returns the field that key names, in any spelling or by its alias, directly in the section at
  * that path ("" for the top level). Returns NULL if there is none. */
@@ -206,9 +205,6 @@ json_t *policies_schema_of_backends(void) __attribute__((warn_unused_result));
 
 /* Returns the address of r's policies, or NULL if its kind has none. */
 json_t **policies_of(struct model_resource *r);
-
-/* Returns the address of r's policy module, or NULL if its kind has no policies. */
-json_t **policies_module(struct model_resource *r);
 
 /* If r's input omitted policies, which differs from empty policies, policies_inherit_omitted()
  * copies those of stored (may be NULL). policies_reset_to_omitted() resets them to omitted. */

@@ -125,11 +125,8 @@ static void add_problem(struct model_problems *problems, const json_t *problem)
     struct str text = json_text_member(problem, "text");
     json_int_t line = json_get_int(problem, "line");
     json_int_t column = json_get_int(problem, "column");
-    const char *path = json_get_string(problem, "path");
     const char *file = json_get_string(problem, "file");
-    if (path != NULL) {
-        model_problems_add(problems, path, "%.*s", STR_ARG(text));
-    } else if (file != NULL) {
+    if (file != NULL) {
         model_problems_add(problems, "payload", "%s:%d:%d: %.*s", file, (int)line, (int)column,
                            STR_ARG(text));
     } else if (line > 0) {
@@ -480,16 +477,15 @@ void compile_pool_validate(struct compile_pool *p, struct str ns, const char *la
                      schema, "documents", documents));
 }
 
-void compile_pool_compile_policy(struct compile_pool *p, struct str ns, const char *label,
-                                 const char *policy, const json_t *section, change_compiled_fn done,
-                                 void *user)
+void compile_pool_check_policy(struct compile_pool *p, struct str ns, const char *label,
+                               const json_t *section, change_validated_fn done, void *user)
 {
     struct job *j = mem_alloc(sizeof(*j));
-    *j = (struct job){.id = ++p->id, .compiled = done, .user = user};
+    *j = (struct job){.id = ++p->id, .validated = done, .user = user};
     (void)snprintf(j->name, sizeof(j->name), "%s", label);
-    submit(p, ns, j,
-           json_pack("{s:b, s:I, s:s, s:O}", "jsonSchema", 1, "id", (json_int_t)j->id, "policy",
-                     policy, "section", section));
+    submit(
+        p, ns, j,
+        json_pack("{s:b, s:I, s:O}", "jsonSchema", 1, "id", (json_int_t)j->id, "section", section));
 }
 
 /* Returns the part of the configuration that a trial load needs. The rest may hold credentials. */

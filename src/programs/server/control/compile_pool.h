@@ -37,10 +37,9 @@ void compile_pool_validate(struct compile_pool *p, struct str ns, const char *la
                            const json_t *schema, const json_t *documents, change_validated_fn done,
                            void *user);
 
-/* Compiles the section of a policy to a module. done is never called synchronously. */
-void compile_pool_compile_policy(struct compile_pool *p, struct str ns, const char *label,
-                                 const char *policy, const json_t *section, change_compiled_fn done,
-                                 void *user);
+/* Checks the schemas of a policy section. done is never called synchronously. */
+void compile_pool_check_policy(struct compile_pool *p, struct str ns, const char *label,
+                               const json_t *section, change_validated_fn done, void *user);
 
 /* Runs a module's top-level code (programs/runtime/trial_load.h). done is never called
  * synchronously. */

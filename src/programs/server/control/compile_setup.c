@@ -61,11 +61,11 @@ static void validate(void *user, struct str ns, const char *label, const json_t 
     compile_pool_validate(s->validators, ns, label, schema, documents, done, done_user);
 }
 
-static void compile_policy(void *user, struct str ns, const char *label, const char *policy,
-                           const json_t *section, change_compiled_fn done, void *done_user)
+static void check_policy(void *user, struct str ns, const char *label, const json_t *section,
+                         change_validated_fn done, void *done_user)
 {
     const struct compile_setup *s = user;
-    compile_pool_compile_policy(s->validators, ns, label, policy, section, done, done_user);
+    compile_pool_check_policy(s->validators, ns, label, section, done, done_user);
 }
 
 static void try_load(void *user, const struct model_module *m, change_validated_fn done,
@@ -80,6 +80,6 @@ void compile_setup_attach(struct compile_setup *s, struct change_host *host)
     host->user = s;
     host->compile = compile;
     host->validate = validate;
-    host->compile_policy = compile_policy;
+    host->check_policy = check_policy;
     host->try_load = try_load;
 }

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/model/policies/policies.h"
 #include "core/base/container.h"
 #include "core/base/ilist.h"
 #include "core/base/log.h"
@@ -72,18 +71,6 @@ static void add_certificate(struct store_read *read, struct model_domain *d, str
     json_decref(c);
 }
 
-/* Only workers of earlier releases run the stored validator, and it is most of a route's size.
- * Returns true if there was one. */
-static bool drop_policy_module(struct model_resource *resource)
-{
-    json_t **module = policies_module(resource);
-    if (module == NULL || *module == NULL)
-        return false;
-    json_decref(*module);
-    *module = NULL;
-    return true;
-}
-
 /* Decodes a stored resource into the stage, or else into the catalog. Logs and skips an intact
  * one that this release cannot read. */
 static void put_value(const struct catalog_loader *l, const struct model_ref *ref, struct str key,
@@ -102,8 +89,8 @@ static void put_value(const struct catalog_loader *l, const struct model_ref *re
     }
     if (ref->kind == MODEL_DOMAIN && resource->domain.acme)
         add_certificate(l->read, &resource->domain, key);
-    if (drop_policy_module(resource))
-        json = STR("");
+    if (ref->kind == MODEL_ROUTE && str_contains(json, STR("\"" MODEL_UNUSED_FIELD "\":{")))
+        json = STR(""); /* it is larger than the decoded route */
     if (l->stage != NULL)
         catalog_stage_put(l->stage, resource, json);
     else

@@ -107,23 +107,17 @@ static struct model_resource *read_stored(struct change_differences *d, enum mod
     return model_decode_stored(kind, store_value_json(value), &e);
 }
 
-static json_t **compiled_of(struct model_resource *r)
-{
-    return r->kind == MODEL_MODULE ? &r->module.compiled : policies_module(r);
-}
-
-/* Compares two resources, ignoring their compiled forms. */
-static bool is_same(struct model_resource *wanted, struct model_resource *stored)
+/* Compares two resources, ignoring the compiled form of a module. */
+static bool is_same(struct model_resource *wanted, const struct model_resource *stored)
 {
     if (stored == NULL)
         return false;
-    json_t **slot = compiled_of(wanted);
-    if (slot == NULL)
+    if (wanted->kind != MODEL_MODULE)
         return model_equal(wanted, stored);
-    json_t *compiled = *slot;
-    *slot = *compiled_of(stored);
+    json_t *compiled = wanted->module.compiled;
+    wanted->module.compiled = stored->module.compiled;
     const bool same = model_equal(wanted, stored);
-    *slot = compiled;
+    wanted->module.compiled = compiled;
     return same;
 }
 

@@ -23,24 +23,6 @@ static bool is_larger(const json_t *json, size_t max)
     return !fits;
 }
 
-/* Returns the member that holds the resource's compiled form. */
-static json_t **compiled_form_of(const struct change_part *e)
-{
-    struct model_resource *r = e->resource;
-    return r->kind == MODEL_MODULE ? &r->module.compiled : policies_module(r);
-}
-
-enum { FIELD_SIZE = 64 };
-
-/* Returns the path of the compiled policy section, for problems. */
-static const char *compiled_field(const struct change_part *e, char out[FIELD_SIZE])
-{
-    const char *path = "";
-    (void)policies_compiled_section(*policies_of(e->resource), &path);
-    (void)snprintf(out, FIELD_SIZE, "policies.%s", path);
-    return out;
-}
-
 /* Rejects schedules if the module certainly has no scheduled(). "handlers" is absent if the exports
  * are known only at run time. */
 static void check_scheduled(const struct change_compile *c, const struct change_part *e)
@@ -56,7 +38,7 @@ static void check_scheduled(const struct change_compile *c, const struct change_
 
 static void check_wasm_size(const struct change_compile *c, const struct change_part *e)
 {
-    const json_int_t bytes = json_get_int(*compiled_form_of(e), "wasmBytes");
+    const json_int_t bytes = json_get_int(e->resource->module.compiled, "wasmBytes");
     if ((size_t)bytes > c->options->wasm_max) {
         change_check_problem(&c->result->problems, e->path, "payload",
                              "its WebAssembly files have %lld bytes, and at most %zu are allowed "
@@ -88,25 +70,21 @@ static void on_compiled(void *user, json_t *json, struct model_problems *problem
 {
     struct change_compile *c = user;
     const struct change_part *e = &c->parts->v[c->at++];
-    const struct change_options *options = c->options;
-    char field[FIELD_SIZE];
+    struct model_module *m = &e->resource->module;
     if (json != NULL) {
-        keep_function_off(e, *compiled_form_of(e), json);
-        canary_settings_keep_mark(*compiled_form_of(e), json);
-        json_decref(*compiled_form_of(e));
-        *compiled_form_of(e) = json;
-        if (e->ref.kind == MODEL_MODULE)
-            module_bindings_adapt_compiled(&e->resource->module);
+        keep_function_off(e, m->compiled, json);
+        canary_settings_keep_mark(m->compiled, json);
+        json_decref(m->compiled);
+        m->compiled = json;
+        module_bindings_adapt_compiled(m);
         check_scheduled(c, e);
         check_wasm_size(c, e);
-        if (is_larger(json, options->compiled_max)) {
-            change_check_problem(&c->result->problems, e->path,
-                                 e->ref.kind == MODEL_MODULE ? "payload" : compiled_field(e, field),
+        if (is_larger(json, c->options->compiled_max)) {
+            change_check_problem(&c->result->problems, e->path, "payload",
                                  "the compiled form exceeds %zu bytes (limits.module_compiled_max)",
-                                 options->compiled_max);
+                                 c->options->compiled_max);
         }
-    } else if (problems != NULL && problems->n > 0 && c->is_restore &&
-               *compiled_form_of(e) != NULL) {
+    } else if (problems != NULL && problems->n > 0 && c->is_restore && m->compiled != NULL) {
         log_warn("change", "%s: keeping the compiled form from an earlier version: %s", e->label.p,
                  problems->v[0].text);
     } else if (problems != NULL && problems->n > 0) {
@@ -119,13 +97,30 @@ static void on_compiled(void *user, json_t *json, struct model_problems *problem
         (void)err_set(&c->result->error, code, "%s: %s", e->label.p, why);
     }
     buf_finish(&c->source);
-    const bool is_module = json != NULL && e->ref.kind == MODEL_MODULE;
-    if (is_module && c->host->try_load != NULL && c->result->problems.n == 0) {
-        c->host->try_load(c->host->user, &e->resource->module, on_tried, c);
+    if (json != NULL && c->host->try_load != NULL && c->result->problems.n == 0) {
+        c->host->try_load(c->host->user, m, on_tried, c);
         return;
     }
-    if (is_module)
-        change_twins_add(&c->twins, &e->resource->module);
+    if (json != NULL)
+        change_twins_add(&c->twins, m);
+    change_compile_run(c);
+}
+
+static void on_policy_checked(void *user, const json_t *problems, const struct err *error)
+{
+    struct change_compile *c = user;
+    const struct change_part *e = &c->parts->v[c->at++];
+    if (problems == NULL)
+        (void)err_set(&c->result->error, error->code, "%s", error->msg);
+    json_each (problem, problems) {
+        const char *path = json_get_text(problem, "path");
+        const char *text = json_get_text(problem, "text");
+        if (c->is_restore)
+            log_warn("change", "%s: restored, although %s: %s", e->label.p, path, text);
+        else
+            CHANGE_CHECK_PROBLEM_AS(&c->result->problems, MODEL_PROBLEM_COMPILE_ERROR, e->path,
+                                    path, "%s", text);
+    }
     change_compile_run(c);
 }
 
@@ -184,13 +179,13 @@ static bool read_source(struct change_compile *c, const struct change_part *e)
     return false;
 }
 
-/* Returns the policy section to compile, or NULL. Sets *path to its path. */
+/* Returns the policy section with schemas, or NULL. Sets *path to its path. */
 static json_t *section_of(const struct change_part *e, const char **path)
 {
     if (!change_part_is(e, CHANGE_PUT, MODEL_ROUTE) &&
         !change_part_is(e, CHANGE_PUT, MODEL_NAMESPACE))
         return NULL;
-    return policies_compiled_section(*policies_of(e->resource), path);
+    return policies_section_with_schemas(*policies_of(e->resource), path);
 }
 
 static void check_document(const struct change_compile *c, const struct change_part *e)
@@ -204,7 +199,6 @@ static void check_document(const struct change_compile *c, const struct change_p
 static void check_schema(const struct change_compile *c, const struct change_part *e)
 {
     size_t max = c->options->schema_max;
-    char field[FIELD_SIZE];
     if (change_part_is(e, CHANGE_PUT, MODEL_COLLECTION) &&
         !json_is_null(e->resource->collection.schema) &&
         is_larger(e->resource->collection.schema, max))
@@ -217,9 +211,12 @@ static void check_schema(const struct change_compile *c, const struct change_par
     }
     const char *policy = NULL;
     const json_t *section = section_of(e, &policy);
-    if (section != NULL && is_larger(section, max))
-        change_check_problem(&c->result->problems, e->path, compiled_field(e, field),
+    if (section != NULL && is_larger(section, max)) {
+        char field[POLICIES_PATH_SIZE];
+        (void)snprintf(field, sizeof(field), "policies.%s", policy);
+        change_check_problem(&c->result->problems, e->path, field,
                              "it has more than %zu bytes (limits.schema_max)", max);
+    }
 }
 
 static void check_sizes(const struct change_compile *c)
@@ -247,7 +244,7 @@ void change_compile_run(struct change_compile *c)
         const json_t *section = section_of(e, &policy);
         if (section != NULL) {
             const struct str ns = e->ref.kind == MODEL_NAMESPACE ? e->ref.name : e->ref.ns;
-            c->host->compile_policy(c->host->user, ns, e->label.p, policy, section, on_compiled, c);
+            c->host->check_policy(c->host->user, ns, e->label.p, section, on_policy_checked, c);
             return;
         }
     }

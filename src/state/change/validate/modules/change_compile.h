@@ -1,5 +1,5 @@
-/* Change compilation: the checks that need no stored state. Compiles modules and policy sections,
- * starts trial loads, and checks the sizes of documents and schemas. Internal to change/. */
+/* Change compilation: the checks that need no stored state. Compiles modules, starts trial loads,
+ * and checks the schemas of policies and the sizes of documents and schemas. Internal to change/. */
 #ifndef STATE_CHANGE_VALIDATE_MODULES_CHANGE_COMPILE_H
 #define STATE_CHANGE_VALIDATE_MODULES_CHANGE_COMPILE_H
 
