@@ -10,7 +10,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "config/file/load/top_level.h"
 #include "core/base/file.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
@@ -160,7 +159,7 @@ static enum err_code check_data(const struct config *c, const char *path, struct
                        dir);
     }
     if (!is_reloading && !has_data(dir)) /* a kill may leave the new file empty */
-        (void)store_marker_write(dir, STORE_MARKER_NONE);
+        (void)store_marker_write(dir, STORE_MARKER_NEW);
     struct err damage = {0};
     if (store_check(dir, &damage) == ERR_OK && check_records(c, path, &damage) == ERR_OK)
         return ERR_OK;
@@ -199,8 +198,6 @@ enum err_code storage_dir_acquire(const struct config *c, struct storage_dir *re
         d.path = mem_strdup(c->storage_dir);
     }
     enum err_code rc = store_lock(d.path, &d.lock_fd, e);
-    if (rc == ERR_OK)
-        top_level_write_marker(c, d.path); /* before a new store exists */
     if (rc == ERR_OK && !d.temporary)
         rc = prepare(c, &d, e);
     if (rc != ERR_OK) {

@@ -395,8 +395,7 @@ struct config {
      * top level follow those of proxy.init_resources. */
     json_t *init_resources;
     /* "first": the index of the first top-level entry of each list that has one, such as
-     * {"routes": 0}. "ignored": see config/file/load/top_level.h. Each may be absent. May be
-     * NULL. */
+     * {"routes": 0}. It may be absent. May be NULL. */
     json_t *top_level;
     /* The entries that name certificate files: [{"list": "domains", "index": 0, "files": {"cert":
      * PATH, ...}}, ...]. May be NULL. */

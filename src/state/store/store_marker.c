@@ -13,10 +13,9 @@
 
 /* The file is empty, so that it fits on a full disk. */
 static const char *const NAMES[] = {
-    [STORE_MARKER_NONE] = "",
-    [STORE_MARKER_STANDALONE] = "standalone",
-    [STORE_MARKER_REPLICA] = "replica",
-    [STORE_MARKER_RELOADING] = "reloading",
+    [STORE_MARKER_NONE] = "",           [STORE_MARKER_STANDALONE] = "standalone",
+    [STORE_MARKER_REPLICA] = "replica", [STORE_MARKER_RELOADING] = "reloading",
+    [STORE_MARKER_NEW] = "new",
 };
 
 static const char *path_of(const char *dir, size_t marker, char out[PATH_MAX])
@@ -34,12 +33,27 @@ enum store_marker store_marker_read(const char *dir)
     return STORE_MARKER_NONE;
 }
 
+static const char *lists_path(const char *dir, char out[PATH_MAX])
+{
+    return snprintf(out, PATH_MAX, "%s/" STORE_MARKER_LISTS, dir) < PATH_MAX ? out : "";
+}
+
+bool store_marker_ignored_lists(const char *dir)
+{
+    char path[PATH_MAX];
+    char text[sizeof("applied")] = "";
+    const int fd = open(lists_path(dir, path), O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return errno == ENOENT && store_marker_read(dir) == STORE_MARKER_NONE;
+    (void)!read(fd, text, sizeof(text) - 1);
+    (void)close(fd);
+    return strcmp(text, "applied") != 0;
+}
+
 static bool replace(const char *dir, enum store_marker before, enum store_marker after)
 {
     char from[PATH_MAX];
     char to[PATH_MAX];
-    if (after == STORE_MARKER_NONE)
-        return unlink(path_of(dir, before, from)) == 0;
     if (before != STORE_MARKER_NONE)
         return rename(path_of(dir, before, from), path_of(dir, after, to)) == 0;
     const int fd = open(path_of(dir, after, to), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
@@ -48,9 +62,12 @@ static bool replace(const char *dir, enum store_marker before, enum store_marker
 
 bool store_marker_write(const char *dir, enum store_marker marker)
 {
+    char path[PATH_MAX];
     const enum store_marker before = store_marker_read(dir);
-    if (before == marker || (replace(dir, before, marker) && store_dir_sync(dir, NULL) == ERR_OK))
+    if (before == marker || (replace(dir, before, marker) && store_dir_sync(dir, NULL) == ERR_OK)) {
+        (void)unlink(lists_path(dir, path));
         return true;
+    }
     log_warn("store", "cannot update the marker in %s: %s", dir, strerrordesc_np(errno));
     return false;
 }

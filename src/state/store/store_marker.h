@@ -6,10 +6,11 @@
 #include <stdbool.h>
 
 enum store_marker {
-    STORE_MARKER_NONE, /* no start has completed, or only under an earlier release */
+    STORE_MARKER_NONE, /* no store, or one from before format 14 */
     STORE_MARKER_STANDALONE,
     STORE_MARKER_REPLICA,   /* a cluster has the same state */
     STORE_MARKER_RELOADING, /* a damaged replica was moved aside; only the cluster has the state */
+    STORE_MARKER_NEW,       /* no start has completed */
 };
 
 enum store_marker store_marker_read(const char *dir);
@@ -20,7 +21,14 @@ static inline bool store_marker_has_state(enum store_marker marker)
     return marker == STORE_MARKER_STANDALONE || marker == STORE_MARKER_REPLICA;
 }
 
-/* Logs a failure, and returns false. */
+/* Up to 0.3.0, this file says "ignored" or "applied" about the top-level lists of the configuration. */
+#define STORE_MARKER_LISTS "top-level-resources"
+
+/* Returns true if the last server of the store in dir ignored those lists. One that left no marker
+ * at all did not know them. */
+bool store_marker_ignored_lists(const char *dir);
+
+/* Also removes STORE_MARKER_LISTS. Logs a failure, and returns false. */
 bool store_marker_write(const char *dir, enum store_marker marker);
 
 #endif

@@ -1,11 +1,11 @@
 // Resources at the top level of the server's file. The same file works for the server and for apply.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
 import { cli } from '../lib/cli.mjs';
-import { SERVER, until, withGateway } from '../lib/gateway.mjs';
+import { SERVER, withGateway } from '../lib/gateway.mjs';
 
 const route = (name, more = {}) => ({ name, paths: [`/${name}`], methods: ['GET'], policies: { respond: { text: name } }, ...more });
 const status = async (gateway, name) => (await gateway.proxy(`/${name}`)).status;
@@ -56,20 +56,43 @@ test('a file can say that it is exact', () => withGateway({ workers: 1 }, async 
     assert.notEqual(await status(gateway, 'a'), 200);
 }));
 
-test('on the store of an earlier release, the lists only warn until the file changes', () => withGateway({ workers: 1 }, async (first) => {
+for (const [release, prepare] of Object.entries({
+    '0.1.0': (data) => rmSync(join(data, 'store-standalone')),
+    '0.3.0': (data) => writeFileSync(join(data, 'top-level-resources'), 'ignored 0123456789abcdef\n'),
+}))
+    test(`lists that ${release} ignored stop a start until they are deleted or confirmed`, () => withGateway({ workers: 1 }, async (first) => {
+        const data = join(first.dir, 'data');
+        const marker = join(data, 'top-level-resources');
+        const lists = { routes: [route('top')], services: [{ name: 's', urls: ['http://127.0.0.1:1'] }] };
+        const sites = { 'http://site.localhost': { respond: 'site' } };
+        const startWith = (more, expected) => withGateway({ ...first.config, ...more }, async (gateway) => {
+            assert.equal(await status(gateway, 'top'), expected);
+            assert.ok(!existsSync(marker));
+        }, { dir: first.dir });
+        await first.stop();
+
+        prepare(data);
+        for (const more of [lists, { ...lists, sites }]) {
+            const checked = check(first, more);
+            assert.notEqual(checked.status, 0);
+            assert.deepEqual([...checked.output.matchAll(/other\.json:\d+: (\w+): the store's last server ignored this list/g)].map(([, list]) => list), ['routes', 'services']);
+        }
+        const started = spawnSync(SERVER, ['-c', 'other.json'], { cwd: first.dir, encoding: 'utf8', timeout: 60000 });
+        assert.equal(started.status, 1);
+        assert.ok(started.stderr.includes(`echo applied > ${marker}`), started.stderr);
+        assert.equal(check(first, { sites }).status, 0);
+
+        await startWith({}, 404);
+        assert.equal(check(first, lists).status, 0);
+
+        prepare(data);
+        writeFileSync(marker, 'applied\n');
+        await startWith(lists, 200);
+        await startWith(lists, 200);
+    }));
+
+test('lists apply to a new store whose first start was interrupted', () => withGateway({ workers: 1 }, async (first) => {
     await first.stop();
-    rmSync(join(first.dir, 'data', 'top-level-resources'));
-    const config = { ...first.config, routes: [route('top')], modules: [{ name: 'lost', payloadFile: 'lost.ts' }] };
-    const isIgnored = async (gateway) => {
-        await gateway.logged(/routes: the resources at the top level are ignored/);
-        assert.equal(await status(gateway, 'top'), 404);
-    };
-    await withGateway(config, isIgnored, { dir: first.dir });
-    await withGateway(config, async (gateway) => {
-        await isIgnored(gateway);
-        writeFileSync(gateway.file, JSON.stringify({ ...gateway.config, modules: undefined }));
-        process.kill(gateway.supervisorPid, 'SIGHUP');
-        await until('the route is served', async () => (await status(gateway, 'top')) === 200);
-        assert.equal(readFileSync(join(first.dir, 'data', 'top-level-resources'), 'utf8'), 'applied\n');
-    }, { dir: first.dir });
+    renameSync(join(first.dir, 'data', 'store-standalone'), join(first.dir, 'data', 'store-new'));
+    await withGateway({ ...first.config, routes: [route('top')] }, async (gateway) => assert.equal(await status(gateway, 'top'), 200), { dir: first.dir });
 }));

@@ -96,8 +96,8 @@ static void check_http3(const struct config *c, struct report *r)
     }
 }
 
-/* text is the file's, and tree its parsed form or NULL. */
-static struct config *build(json_t *tree, struct str text, const char *path, struct report *r)
+/* tree is the parsed file, or NULL. */
+static struct config *build(json_t *tree, const char *path, struct report *r)
 {
     struct top_level top;
     struct config *c = mem_alloc(sizeof(*c));
@@ -105,6 +105,7 @@ static struct config *build(json_t *tree, struct str text, const char *path, str
     c->top_level = json_object();
     top_level_check_values(tree, r);
     reloadable_note_given(c, tree);
+    json_t *locations = top_level_locate(tree, r);
     json_t *site_keys = json_incref(fields_member(tree, "sites"));
     struct sites sites = sites_file_expand(tree, path, r);
     top_level_take(&top, tree);
@@ -116,9 +117,7 @@ static struct config *build(json_t *tree, struct str text, const char *path, str
         (void)used_variables_read(c->proxy.module_env.v[i]);
     check_http3(c, r);
     kubernetes_keys_resolve(tree, c, r);
-    /* A file with sites was written for a release that reads the top level. */
-    if (sites.document != NULL || !top_level_is_ignored(&top, text, c, r))
-        top_level_read(&top, tree, r);
+    top_level_read(&top, tree, r);
     load_resources(c, top.lists, r);
     reach_warnings_report(c->init_resources, &sites, r);
     entry_lines_add(&sites.lines, top.lists, site_keys, r);
@@ -135,6 +134,9 @@ static struct config *build(json_t *tree, struct str text, const char *path, str
     encryption_keys_read(tree, c, r);
     static_dirs_resolve(c, r);
     c->origins = sites_file_finish_packed(&sites, r);
+    if (c->origins != NULL && json_array_size(locations) > 0)
+        json_put_shared(c->origins, TOP_LEVEL_LOCATIONS, locations);
+    json_decref(locations);
     return c;
 }
 
@@ -149,7 +151,7 @@ static enum err_code load_text(const char *file, struct str text, struct report 
     r->lines = lines;
     if (json_is_null(tree))
         report_problem(r, "", "has no keys: write {} to use the defaults");
-    *ret = build(tree, text, file, r);
+    *ret = build(tree, file, r);
     r->lines = NULL;
     json_decref(tree);
     value_lines_destroy(lines);
@@ -161,7 +163,7 @@ static enum err_code load(const char *path, struct report *r, struct config **re
 {
     bool data = path == NULL && *environment("DG_CONFIG_DATA") != '\0';
     if (path == NULL && !data) {
-        *ret = build(NULL, STR(""), NULL, r);
+        *ret = build(NULL, NULL, r);
         return ERR_OK;
     }
     struct buf text;

@@ -1,27 +1,13 @@
 #include "config/file/load/top_level.h"
 
-#include <errno.h>
-#include <inttypes.h>
-#include <limits.h>
-#include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
+#include <stdlib.h>
 
 #include "config/file/keys/key_names.h"
 #include "config/file/resources.h"
 #include "config/model/fields/checks.h"
 #include "config/model/fields/scalar.h"
 #include "config/model/suggestion.h"
-#include "core/base/file.h"
-#include "core/base/log.h"
-#include "core/base/private_file.h"
 #include "core/codec/json/json_access.h"
-
-/* Holds "applied", or "ignored" and the hash of the configuration file. */
-#define MARKER_NAME "top-level-resources"
-
-enum { MARKER_SIZE = 32 };
 
 static bool is_named(const char *key, const char *name)
 {
@@ -117,62 +103,14 @@ void top_level_finish(struct top_level *t)
     json_decref(t->taken);
 }
 
-/* --- stores of earlier releases --- */
-
-static bool file_has(const char *path, const char *marker)
+json_t *top_level_locate(json_t *tree, const struct report *r)
 {
-    struct buf text;
-    struct err e = {0};
-    buf_init(&text, MARKER_SIZE);
-    const bool has = file_read(path, &text, &e) == ERR_OK && str_eq(buf_str(&text), str_of(marker));
-    buf_finish(&text);
-    return has;
-}
-
-/* Returns true if the store exists, and has no marker or this one. */
-static bool is_unchanged_since_upgrade(const struct config *c, const char *marker)
-{
-    char path[PATH_MAX];
-    struct stat st;
-    if (c->storage != CONFIG_STORAGE_FILE || !file_join(path, c->storage_dir, "data.mdb") ||
-        stat(path, &st) != 0 || st.st_size == 0 || !file_join(path, c->storage_dir, MARKER_NAME))
-        return false;
-    return access(path, F_OK) != 0 ? errno == ENOENT : file_has(path, marker);
-}
-
-static const char *first_list(json_t *taken)
-{
-    json_each_member (name, value, taken) {
-        if (is_list(name))
-            return name;
+    json_t *locations = json_array();
+    json_each_member (key, value, tree) {
+        char *location = is_list(key) ? report_location(r, key) : NULL;
+        if (location != NULL)
+            json_push(locations, json_text_string(str_of(location)));
+        free(location);
     }
-    return NULL;
-}
-
-bool top_level_is_ignored(const struct top_level *t, struct str text, struct config *c,
-                          struct report *r)
-{
-    char marker[MARKER_SIZE];
-    const char *list = first_list(t->taken);
-    (void)snprintf(marker, sizeof(marker), "ignored %016" PRIx64 "\n", str_hash(text));
-    if (list == NULL || !is_unchanged_since_upgrade(c, marker))
-        return false;
-    report_warning(r, list,
-                   "the resources at the top level are ignored, as by the release that wrote this "
-                   "store; any change to the file applies them");
-    json_put(c->top_level, "ignored", json_string(marker));
-    return true;
-}
-
-void top_level_write_marker(const struct config *c, const char *dir)
-{
-    char path[PATH_MAX];
-    char why[128];
-    const char *ignored = json_get_string(c->top_level, "ignored");
-    const char *marker = ignored != NULL ? ignored : "applied\n";
-    if (c->storage != CONFIG_STORAGE_FILE || c->top_level == NULL ||
-        !file_join(path, dir, MARKER_NAME) || file_has(path, marker))
-        return;
-    if (!private_file_write(path, str_of(marker)))
-        log_warn("state", "cannot write %s: %s", path, strerror_r(errno, why, sizeof(why)));
+    return locations;
 }

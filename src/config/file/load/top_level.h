@@ -1,8 +1,5 @@
 /* Top-level resources: the resource lists beside the settings of a file, and its keys "set" and
- * "exact".
- *
- * Earlier releases ignored these lists. On a store of such a release they stay ignored until the
- * file changes. A marker file in storage.dir tells the cases apart. */
+ * "exact". */
 #ifndef CONFIG_FILE_LOAD_TOP_LEVEL_H
 #define CONFIG_FILE_LOAD_TOP_LEVEL_H
 
@@ -24,13 +21,10 @@ void top_level_take(struct top_level *t, json_t *tree);
 void top_level_read(struct top_level *t, json_t *tree, struct report *r);
 void top_level_finish(struct top_level *t);
 
-/* Returns true, after a warning, if the server must still ignore the lists of the file with that
- * text. Sets c->top_level accordingly. */
-bool top_level_is_ignored(const struct top_level *t, struct str text, struct config *c,
-                          struct report *r);
-
-/* Writes the marker file for c into dir, which holds a store. A failure is logged. */
-void top_level_write_marker(const struct config *c, const char *dir);
+/* Returns a new array with the location of each list, such as "dgate.yaml:12: routes". Call it
+ * before sites add their own. The configuration's origins keep it under this name. */
+#define TOP_LEVEL_LOCATIONS "top-level lists"
+json_t *top_level_locate(json_t *tree, const struct report *r) __attribute__((warn_unused_result));
 
 /* Warns about "sites" and resource lists without a value. Call it before they leave the tree. */
 void top_level_check_values(json_t *tree, struct report *r);

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "config/file/keys/kubernetes_keys.h"
-#include "config/file/load/top_level.h"
 #include "process/storage_dir.h"
 #include "state/commit/store_damage.h"
 #include "state/replication/lineage.h"
@@ -66,7 +65,6 @@ enum err_code backup_write(const struct config *c, const char *dir, struct backu
         rc = store_check(dir, e);
     if (rc != ERR_OK)
         return rc;
-    top_level_write_marker(c, dir);
     (void)store_marker_write(dir, STORE_MARKER_STANDALONE);
     return read_info(c, dir, ret, e);
 }

@@ -19,7 +19,6 @@
 #include <unistd.h>
 
 #include "config/file/keys/kubernetes_keys.h"
-#include "config/file/load/top_level.h"
 #include "control/admin/router/admin.h"
 #include "control/admin/status/admin_events.h"
 #include "control/cluster/cluster.h"
@@ -711,7 +710,6 @@ static void initialize(struct control *c)
         reject_config(c);
         return;
     }
-    top_level_write_marker(c->launch->config, c->launch->config->storage_dir);
     const bool is_replica = c->cluster != NULL && c->shared == NULL;
     write_marker(c, is_replica ? STORE_MARKER_REPLICA : STORE_MARKER_STANDALONE);
     init_takeover_finish(&c->takeover);

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "config/file/load/top_level.h"
 #include "config/file/reload/reloadable.h"
 #include "control/admin/router/admin.h"
 #include "control/file_sync/init_retry.h"
@@ -133,7 +132,6 @@ void control_reload_end(struct control_reload *r, bool is_applied)
         job_runner_restart(c->jobs, &resource_certs_job, &c->job_env);
     } else {
         swap_sites(r);
-        top_level_write_marker(c->launch->config, c->launch->config->storage_dir);
     }
     /* Another node may have stored a listener whose port only this file allows. */
     listener_ports_job.applied(job_runner_find(c->jobs, &listener_ports_job),
