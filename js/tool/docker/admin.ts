@@ -6,7 +6,7 @@ export class Rejection extends Outage {
     constructor(
         readonly status: number,
         message: string,
-        /** The error code that belongs to the message. Older servers have none. */
+        /** The error code that belongs to the message. */
         readonly code?: string,
     ) {
         super(message);

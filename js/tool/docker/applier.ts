@@ -140,12 +140,9 @@ export class Applier {
 
     /** Returns false if no new one would help. */
     #addPlaceholder({ code, message }: Rejection): boolean {
-        // An older server has no specific code for a pruned resource.
-        const isVague = code === undefined || code === "validation_failed";
-        const isInUse = isVague ? message.includes(": still used by ") : code === "in_use";
         const [, kind, name, users] = LABELED.exec(message) ?? [];
         const key = `${kind}s ${name}`;
-        if (!isInUse || kind === undefined || this.#placeholders.has(key)) return false;
+        if (code !== "in_use" || kind === undefined || this.#placeholders.has(key)) return false;
         this.#placeholders.set(key, {
             resources: { [`${kind}s`]: [{ name, ...EMPTIED[kind] }] },
             problem: { container: "-", message: `${kind} ${name} has no container, but is ${users}` },

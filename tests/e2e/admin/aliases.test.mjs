@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
 import { join } from 'node:path';
 import test, { after, before } from 'node:test';
 import Ajv2020 from 'ajv/dist/2020.js';
@@ -144,35 +143,6 @@ test('apply and diff take aliases and --adopt', async () => {
     await rejected('POST', 'apply', { ...body, adopt: true, takeOver: true }, /adopt: is given twice, also as takeOver/);
     await ok('POST', 'apply', { ...body, adopt: true });
     await exits('diff -f a.json --set third', 0, /1 unchanged/);
-});
-
-test('the CLI sends only the original names, which older servers know', async () => {
-    let sent = '';
-    const server = createServer((request, response) => {
-        sent += `${request.url}\n`;
-        request.on('data', (chunk) => (sent += chunk)).on('end', () => response.writeHead(request.url.endsWith('/cluster/status') ? 200 : 400).end('{"data":{}}'));
-    });
-    await new Promise((done) => server.listen(0, '127.0.0.1', done));
-    write('old.json', {
-        routes: [{ name: 'r', ...ROUTE, policies: { auth: { oidc: { ...OIDC, sessionTtl: '1h' } } } }],
-        modules: [{ name: 'm', payloadRaw: SOURCE, canaryOf: 'stable', percent: 1 }],
-    });
-    const commands = [
-        ['diff -f old.json --set s --adopt', /^(?=.*"login")(?=.*"session")(?=.*"versionOf")(?=.*"share")(?=.*"takeOver")/s],
-        ['module patch m canaryOf=a percent=1', /"versionOf".*"share"/],
-        [['route', 'patch', 'r', 'policies={"compress":{"minSize":1}}'], /"min"/],
-        ['cluster recover a', /cluster\/found-again/],
-    ];
-    try {
-        for (const [args, expected] of commands) {
-            sent = '';
-            await cli(`http://127.0.0.1:${server.address().port}`, args, { cwd: gateway.dir });
-            assert.match(sent, expected);
-            assert.doesNotMatch(sent, /oidc|sessionTtl|canaryOf|percent|adopt|minSize|recover/);
-        }
-    } finally {
-        server.close();
-    }
 });
 
 test('dryRun of rollback and restore changes nothing', async () => {

@@ -1,7 +1,7 @@
 /* Alias resolution: replaces the standard aliases in unvalidated input with the stored names.
  *
  * Decoding accepts aliases by itself. This is for code that matches keys before decoding: merge
- * patches, and the CLI, whose server may be too old to know the aliases. A field that is given
+ * patches, and the CLI's edit action. A field that is given
  * under two names keeps both, so that decoding reports it.
  */
 #ifndef CONFIG_MODEL_OPERATIONS_ALIASES_H

@@ -13,9 +13,9 @@
 #include "programs/cli/term/diag.h"
 #include "programs/cli/term/terminal.h"
 
-enum { WITH_TOKEN, UNAUTHORIZED = 401, NOT_FOUND = 404 };
+enum { WITH_TOKEN, UNAUTHORIZED = 401 };
 
-/* Open to every role. An older server responds with 404, but only after authentication. */
+/* Open to every role. */
 #define PROBE "/api/v1/whoami"
 
 static const struct usage_option OPTIONS[] = {
@@ -68,7 +68,7 @@ static enum exit_status verify_credentials(struct target *t, const struct global
     struct client *c = client_create(t, g->verbose);
     const struct client_request get = {.method = "GET", .path = PROBE};
     enum exit_status status = client_send(c, &get, &response);
-    if (status == EXIT_STATUS_OK && response.status != NOT_FOUND)
+    if (status == EXIT_STATUS_OK)
         status = api_call_check(&response);
     client_destroy(c);
     client_response_finish(&response);

@@ -83,20 +83,6 @@ static enum exit_status leave(const struct apply_watch *w, int status, const cha
     return (enum exit_status)status;
 }
 
-/* An older server says it only in the text of a warning. */
-static bool opens_gap(const json_t *response)
-{
-    const json_t *has_gap = json_object_get(json_object_get(response, "data"), "hasGuardGap");
-    if (has_gap != NULL)
-        return !json_is_false(has_gap);
-    const json_t *warnings = json_object_get(response, "warnings");
-    json_each (warning, warnings) {
-        if (str_contains(json_text_str(warning), STR("guard gap")))
-            return true;
-    }
-    return false;
-}
-
 static enum exit_status apply_revert(const struct apply_watch *w, const json_t *plan)
 {
     struct client_response response = {0};
@@ -120,7 +106,9 @@ static enum err_code check_guards(const struct apply_watch *w, const json_t *res
 {
     if (watch_guards_check(w->client, w->changes, w->former, e) != ERR_OK)
         return e->code;
-    if (opens_gap(response))
+    const json_t *plan = json_object_get(response, "data");
+    if (json_array_size(json_object_get(plan, "changes")) > 0 &&
+        !json_is_false(json_object_get(plan, "hasGuardGap")))
         return err_set(e, ERR_INVALID, "that would open a guard gap");
     if (watch_traffic_rejects_more(w->traffic))
         return err_set(e, ERR_INVALID, "401, 403 or 429 rose too, which may be a new guard");

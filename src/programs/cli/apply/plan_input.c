@@ -9,7 +9,6 @@
 #include "config/file/load/resource_file.h"
 #include "config/file/origins.h"
 #include "config/file/wrangler_file.h"
-#include "config/model/operations/aliases.h"
 #include "core/base/container.h"
 #include "core/base/file.h"
 #include "core/codec/json/json_access.h"
@@ -30,22 +29,11 @@ void plan_input_finish(struct plan_input *in)
     in->body = in->sources = in->folders = in->variables = in->origins = NULL;
 }
 
-/* Older servers accept only the stored field names. name is the list's name, such as "routes". */
-static void resolve_aliases(struct str name, json_t *list)
-{
-    enum model_kind kind = MODEL_NAMESPACE;
-    if (name.len == 0 || !model_kind_parse(str_slice(name, 0, name.len - 1), &kind))
-        return;
-    for (size_t i = 0; i < json_array_size(list); i++)
-        (void)json_array_set_new(list, i, aliases_resolve(kind, json_array_get(list, i)));
-}
-
 /* Merges the lists of a file into the request body. */
 static void add_lists(struct plan_input *in, json_t *lists)
 {
     json_each_member (name, list, lists) {
         json_t *existing = json_object_get(in->body, name);
-        resolve_aliases(str_of(name), list);
         if (existing != NULL)
             (void)json_array_extend(existing, list);
         else

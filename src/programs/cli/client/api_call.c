@@ -30,13 +30,9 @@ static void list_problems(const json_t *errors)
     }
 }
 
-/* Servers without error codes are recognised by old_text, a part of the message that they send. */
-static bool has_code(const json_t *body, const char *code, const char *old_text)
+static bool has_code(const json_t *body, const char *code)
 {
-    const json_t *sent = json_object_get(body, "code");
-    if (json_is_string(sent))
-        return str_eq(json_text_str(sent), str_of(code));
-    return str_contains(json_text_member(body, "error"), str_of(old_text));
+    return str_eq(json_text_member(body, "code"), str_of(code));
 }
 
 static enum exit_status print_hint(long status, const json_t *body)
@@ -47,9 +43,9 @@ static enum exit_status print_hint(long status, const json_t *body)
                   "or set $DGATE_ADMIN_TOKEN");
         return EXIT_STATUS_FAILED;
     case FORBIDDEN:
-        if (has_code(body, "address_not_allowed", "address is not allowed"))
+        if (has_code(body, "address_not_allowed"))
             diag_hint("add your address to admin.allow_list on the server");
-        else if (has_code(body, "role_required", "needs the role"))
+        else if (has_code(body, "role_required"))
             diag_hint("run dgate status to see your user and roles");
         return EXIT_STATUS_FAILED;
     case PRECONDITION_FAILED:

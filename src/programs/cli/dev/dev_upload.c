@@ -23,7 +23,6 @@ struct sent {
     enum model_kind kind;
     json_t *entry;     /* as last sent */
     json_t *before;    /* the original resource; NULL: there was none */
-    char *revision;    /* ETag of the original; NULL: none */
     bool is_live;      /* the server accepted the entry */
     bool is_collected; /* it has changed, and is part of the pending apply */
     bool has_changed;
@@ -33,7 +32,6 @@ struct dev_upload {
     struct client *client;
     const char *ns;
     char writer[NAME_SIZE];
-    bool is_old_server; /* it does not know "writer" */
     struct {
         VEC_OF(struct sent);
     } sent;
@@ -58,7 +56,6 @@ void dev_upload_destroy(struct dev_upload *u)
     for (size_t i = 0; i < u->sent.n; i++) {
         json_decref(u->sent.v[i].entry);
         json_decref(u->sent.v[i].before);
-        free(u->sent.v[i].revision);
     }
     vec_finish(&u->sent);
     free(u);
@@ -104,9 +101,7 @@ static enum exit_status save_original(struct dev_upload *u, enum model_kind kind
         .kind = kind,
         .entry = json_incref(entry),
         .before = json_incref(json_object_get(response.json, "data")),
-        .revision = response.etag,
     };
-    response.etag = NULL;
     vec_push(&u->sent, s);
     client_response_finish(&response);
     return EXIT_STATUS_OK;
@@ -177,9 +172,8 @@ static void add_problems(const struct upload_pass *pass, const struct model_ref 
     resource_path_label(ref, label);
     json_each (problem, problems) {
         struct str field = json_text_member(problem, "path");
-        if (!pass->u->is_old_server) /* skip "routes[0]." */
-            field =
-                str_skip(field, str_index(field, '.', 0) + (str_contains(field, STR(".")) ? 1 : 0));
+        /* skip "routes[0]." */
+        field = str_skip(field, str_index(field, '.', 0) + (str_contains(field, STR(".")) ? 1 : 0));
         const struct str text = json_text_member(problem, "error");
         if (!add_source_error(pass->problems, pass->source, text) &&
             !add_site_error(pass, ref->kind, field, text))
@@ -207,22 +201,12 @@ static enum exit_status apply(struct dev_upload *u, json_t *body, const char *wr
     return status;
 }
 
-/* Writes one resource; to an older server with a PUT. */
 static enum exit_status write_one(struct dev_upload *u, enum model_kind kind, json_t *entry,
                                   const char *writer, struct client_response *ret)
 {
     char name[NAME_SIZE];
-    struct buf location;
     list_name(kind, name);
-    if (!u->is_old_server)
-        return apply(u, json_pack("{s:[O]}", name, entry), writer, ret);
-    buf_init(&location, PATH_MAX_BYTES);
-    const bool ok = resource_path_write(&location, &(struct model_ref){.kind = kind});
-    const struct client_request request = {
-        .method = "PUT", .path = buf_cstr(&location), .body = entry};
-    const enum exit_status status = ok ? client_send(u->client, &request, ret) : EXIT_STATUS_USAGE;
-    buf_finish(&location);
-    return status;
+    return apply(u, json_pack("{s:[O]}", name, entry), writer, ret);
 }
 
 /* Takes note of what an apply changed, and prints its warnings. Returns the number of changes. */
@@ -260,11 +244,8 @@ static enum exit_status put(struct upload_pass *pass, struct sent *s)
     s->is_live = response.status < 300;
     if (!s->is_live)
         add_problems(pass, &ref, &response);
-    else if (!u->is_old_server)
+    else
         (void)note_changes(u, &response);
-    else if (s->revision == NULL || response.etag == NULL ||
-             strcmp(s->revision, response.etag) != 0)
-        s->has_changed = true;
     pass->sent += s->is_live ? 1 : 0;
     client_response_finish(&response);
     return EXIT_STATUS_OK;
@@ -388,14 +369,12 @@ enum exit_status dev_upload_send(struct dev_upload *u, const char *path,
     enum exit_status status = send_all(u, f, &response);
     if (status != EXIT_STATUS_OK)
         return status;
-    u->is_old_server =
-        response.status == 400 && str_contains(buf_str(&response.text), STR("unknown key writer"));
     if (response.status < 300) {
         *sent += note_changes(u, &response);
     } else {
         const size_t before = problems->n;
         status = send_each(u, path, f, sent, problems);
-        if (problems->n == before && !u->is_old_server) {
+        if (problems->n == before) {
             model_problems_add(problems, path, "what the file no longer has was not deleted: %.*s",
                                STR_ARG(json_text_member(response.json, "error")));
         }

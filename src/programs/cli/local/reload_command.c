@@ -96,8 +96,7 @@ static enum exit_status request(struct server_file *f, bool *is_rejected)
     const int fd = reload_socket_connect(f->path, 0);
     if (fd < 0) {
         diag_error("no server runs with %s", name);
-        diag_hint(
-            "name the server's file with --config; a server of an earlier release needs SIGHUP");
+        diag_hint("name the server's file with --config");
         return EXIT_STATUS_UNREACHABLE;
     }
     const enum reload_socket_outcome outcome = reload_socket_read_response(fd, &report);
@@ -123,8 +122,7 @@ static enum exit_status preview(const struct server_file *f, struct plan_effects
     if (json_object_update_new(p->input, offline_config_preview(f->path)) != 0) {
         diag_error("no server runs with %s",
                    f->path != NULL ? f->path : "the default configuration");
-        diag_hint("name the server's file with --config; for a server of an earlier release, use "
-                  "dgate plan --from");
+        diag_hint("name the server's file with --config");
         return EXIT_STATUS_UNREACHABLE;
     }
     json_t *variables = json_object_get(p->input, "variables");

@@ -29,7 +29,7 @@ static enum exit_status show_status(struct command_call *call)
                                            .path = "/api/v1/switched-off?namespace=*"};
     enum exit_status status = api_call_send(call->client, &request, &disabled);
     json_t *whoami = get(call->client, "/api/v1/whoami", &status);
-    const json_t *me = json_object_get(whoami, "data"); /* absent on older servers */
+    const json_t *me = json_object_get(whoami, "data");
     json_t *author = json_object_get(me, "author");
     json_t *ready = get(call->client, "/readyz", &status);
     json_t *changes = get(call->client, "/changelog", &status);

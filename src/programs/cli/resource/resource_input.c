@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "config/file/file_text.h"
-#include "config/model/operations/aliases.h"
 #include "core/base/container.h"
 #include "core/codec/json/json_access.h"
 #include "programs/cli/client/resource_path.h"
@@ -255,9 +254,6 @@ static enum exit_status complete(struct parser *r)
         status = field_values_check(r->in->fields, r->kind);
     if (status == EXIT_STATUS_OK)
         check_newline(r);
-    json_t *typed = r->in->fields;
-    r->in->fields = aliases_resolve(r->kind, typed); /* older servers need stored names */
-    json_decref(typed);
     return status;
 }
 
