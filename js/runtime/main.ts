@@ -18,7 +18,6 @@ import "./web/load";
 
 import { host, Level } from "./host";
 import { installAsyncContext } from "./async_context";
-import { installAwaiter } from "./awaiter";
 import { drain, installBudget, watchSource } from "./budget";
 import { builtinNamed } from "./builtins";
 import { fetch } from "./builtins/http";
@@ -49,7 +48,6 @@ import { exposed } from "./web/interface";
 setEntryCounter(visitNumber);
 installBudget();
 installAsyncContext();
-installAwaiter();
 installDigits();
 registry.builtin = (name) => builtinNamed(name);
 registry.entry = visitNumber;

@@ -1,12 +1,14 @@
 // Modules run what is written: the newest syntax, bundles, and top-level code that waits.
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { after, before } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { build } from 'esbuild';
-import { Gateway, SERVER, temporaryDirectory, until, withUpstream } from '../lib/gateway.mjs';
+import ts from 'typescript';
+import { Gateway, SERVER, temporaryDirectory, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { jobFails, jobRecovers } from '../lib/jobs.mjs';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
@@ -199,3 +201,25 @@ test('a program with another compiler compiles the stored modules again; one tha
         rmSync(dir, { recursive: true });
     }
 });
+
+test('stored code whose async functions 0.1.0 lowered to generators runs', () => withGateway({ workers: 1 }, async (own) => {
+    const source = `async function* count() { yield await 1; yield await 2; }
+        export async function requestHandler() {
+            let sum = await Promise.reject(100).catch(async (n) => n);
+            for await (const n of count()) sum += n;
+            return new Response(String(sum));
+        }`;
+    const js = ts.transpile(source, { target: ts.ScriptTarget.ES2016, module: ts.ModuleKind.CommonJS });
+    assert.match(js, /__awaiter\(this/);
+    const compiled = { js, map: '', exports: ['requestHandler'], imports: [], importPositions: [], flavour: 'dgate1' };
+    await own.module('m', 'export const requestHandler = () => new Response("new");');
+    await own.put('route', { name: 'r', paths: ['/r'], methods: ['GET'], modules: ['m'] });
+    const file = (await own.admin('GET', '/api/v1/backup')).json;
+    // A restore keeps the compiled form only if the source does not compile.
+    Object.assign(file.modules[0], { payload: btoa('not a module'), compiled });
+    delete file.digest;
+    file.digest = createHash('sha256').update(JSON.stringify(file)).digest('hex');
+    const restored = await own.admin('POST', '/api/v1/restore', { file });
+    assert.equal(restored.status, 200, restored.text);
+    assert.equal((await own.proxy('/r')).text, '103');
+}));
