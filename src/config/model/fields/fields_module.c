@@ -192,10 +192,9 @@ static const struct fields_field module_fields[] = {
                        "limit"),
     CANARY_ACTION_FIELD("onClientErrors", "on_client_errors", module.on_client_errors,
                         "reaction to a jump in the canary's 4xx other than 401, 403 and 429; auto: "
-                        "rollback, or warn for a canary of an earlier release"),
-    CANARY_ACTION_FIELD(
-        "onLatency", "on_latency", module.on_latency,
-        "reaction to a jump in the canary's median latency; auto: as for onClientErrors"),
+                        "rollback"),
+    CANARY_ACTION_FIELD("onLatency", "on_latency", module.on_latency,
+                        "reaction to a jump in the canary's median latency; auto: rollback"),
     CANARY_ACTION_FIELD("onRejections", "on_rejections", module.on_rejections,
                         "reaction to a jump in the canary's 401, 403 and 429; auto: warn"),
     {.name = "optionsSchema",

@@ -1,55 +1,17 @@
 #include "config/model/modules/canary_settings.h"
 
-#include <string.h>
-
 #include "config/model/fields/scalar.h"
 #include "core/base/hash_owner.h"
 #include "core/codec/json/json_access.h"
-
-/* A member of the compiled form, where earlier releases ignore it: a field would keep a cluster of
- * mixed releases from creating any canary. */
-static const char MARK[] = "strictCanary";
-
-static bool is_marked(const struct model_module *m)
-{
-    return json_get_bool(m->compiled, MARK);
-}
-
-static bool only_warns(int64_t action, bool by_default)
-{
-    return action == CANARY_SETTINGS_AUTO ? by_default : action == CANARY_SETTINGS_WARN;
-}
 
 struct verdict_limits canary_settings_limits(const struct model_module *canary)
 {
     struct verdict_limits l = {.max_errors = (double)canary->max_errors / SCALAR_PERCENT,
                                .max_cpu = (double)canary->max_cpu / SCALAR_PERCENT};
-    l.only_warns[VERDICT_CLIENT_ERRORS] = only_warns(canary->on_client_errors, !is_marked(canary));
-    l.only_warns[VERDICT_LATENCY] = only_warns(canary->on_latency, !is_marked(canary));
-    l.only_warns[VERDICT_REJECTIONS] = only_warns(canary->on_rejections, true);
+    l.only_warns[VERDICT_CLIENT_ERRORS] = canary->on_client_errors == CANARY_SETTINGS_WARN;
+    l.only_warns[VERDICT_LATENCY] = canary->on_latency == CANARY_SETTINGS_WARN;
+    l.only_warns[VERDICT_REJECTIONS] = canary->on_rejections != CANARY_SETTINGS_ROLLBACK;
     return l;
-}
-
-void canary_settings_mark(struct model_resource *r, const struct model_resource *stored)
-{
-    struct model_module *m = &r->module;
-    if (m->version_of[0] == '\0' || m->compiled == NULL)
-        return;
-    const bool is_same = stored != NULL && strcmp(stored->module.version_of, m->version_of) == 0 &&
-                         strcmp(stored->module.payload, m->payload) == 0;
-    json_t *compiled = json_copy(m->compiled); /* it may be shared */
-    if (is_same ? is_marked(&stored->module) : (!r->was_stored || is_marked(m)))
-        json_put_bool(compiled, MARK, true);
-    else
-        (void)json_object_del(compiled, MARK);
-    json_decref(m->compiled);
-    m->compiled = compiled;
-}
-
-void canary_settings_keep_mark(const json_t *old, json_t *fresh)
-{
-    if (json_object_get(old, MARK) != NULL)
-        json_put_bool(fresh, MARK, true);
 }
 
 /* The exported form has no defaults, so a release with more fields computes the same hash. */

@@ -14,13 +14,6 @@ enum canary_settings_action {
 
 struct verdict_limits canary_settings_limits(const struct model_module *canary);
 
-/* Records in a compiled module whether "auto" rolls back. It does not for a canary of an earlier
- * release, until its source changes. stored may be NULL. */
-void canary_settings_mark(struct model_resource *r, const struct model_resource *stored);
-
-/* Copies that record to a new compiled form. old may be NULL. */
-void canary_settings_keep_mark(const json_t *old, json_t *fresh);
-
 /* Returns a hash of both versions, without what cannot affect a request. stable may be NULL. */
 uint64_t canary_settings_digest(const struct model_module *canary,
                                 const struct model_module *stable);

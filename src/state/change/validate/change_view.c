@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "config/model/modules/builtin_modules.h"
-#include "config/model/modules/canary_settings.h"
 #include "config/model/policies/policies.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
@@ -34,12 +33,6 @@ struct change_view {
     struct guards guards;
 };
 
-static void mark_canary(const struct change_part *e)
-{
-    if (change_part_is(e, CHANGE_PUT, MODEL_MODULE))
-        canary_settings_mark(e->resource, e->before);
-}
-
 /* Reads the stored state of the part's key. */
 static void read_before(struct change_view *v, struct change_part *e)
 {
@@ -53,10 +46,8 @@ static void read_before(struct change_view *v, struct change_part *e)
         policies_reset_to_omitted(e->resource);
     free(e->set);
     e->set = change_set_of(v->read, e->key, &e->set_revision);
-    if (e->range || !store_get(v->read, e->table, e->key, &value)) {
-        mark_canary(e);
+    if (e->range || !store_get(v->read, e->table, e->key, &value))
         return;
-    }
     e->revision = store_value_revision(value);
     e->before = model_decode_stored(e->ref.kind, store_value_json(value), &error);
     if (e->before == NULL)
@@ -65,7 +56,6 @@ static void read_before(struct change_view *v, struct change_part *e)
         policies_inherit_omitted(e->resource, e->before);
     if (e->command == CHANGE_PUT)
         model_inherit_omitted(e->resource, e->before);
-    mark_canary(e);
     if (e->before != NULL)
         e->same = e->command == CHANGE_PUT && model_equal(e->resource, e->before);
 }

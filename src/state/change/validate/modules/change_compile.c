@@ -2,7 +2,6 @@
 
 #include <stdio.h>
 
-#include "config/model/modules/canary_settings.h"
 #include "config/model/modules/module_bindings.h"
 #include "config/model/modules/module_source.h"
 #include "config/model/modules/module_wasm.h"
@@ -73,7 +72,6 @@ static void on_compiled(void *user, json_t *json, struct model_problems *problem
     struct model_module *m = &e->resource->module;
     if (json != NULL) {
         keep_function_off(e, m->compiled, json);
-        canary_settings_keep_mark(m->compiled, json);
         json_decref(m->compiled);
         m->compiled = json;
         module_bindings_adapt_compiled(m);
@@ -151,10 +149,8 @@ static bool copy_twin(const struct change_compile *c, const struct change_part *
     const struct model_module *twin = change_twins_find(&c->twins, m);
     if (twin == NULL)
         return false;
-    json_t *copy = json_copy(twin->compiled);
-    canary_settings_keep_mark(m->compiled, copy);
     json_decref(m->compiled);
-    m->compiled = copy;
+    m->compiled = json_copy(twin->compiled);
     (void)check_wasm_permission(c, e, module_wasm_files(m->compiled) != NULL);
     check_scheduled(c, e);
     return true;
