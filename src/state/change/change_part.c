@@ -95,3 +95,8 @@ bool change_part_is(const struct change_part *e, enum change_command command, en
 {
     return e->command == command && e->ref.kind == kind;
 }
+
+bool change_part_is_new(const struct change_part *e, enum change_origin tolerated)
+{
+    return e->origin > tolerated;
+}

@@ -6,8 +6,18 @@
 #include "core/base/hmap.h"
 #include "state/change/change_request.h"
 
+/* Where a part comes from. A check that was added to an existing field rejects only new values, and
+ * warns of the others: what an earlier release accepted must still start, restore and roll back. */
+enum change_origin {
+    CHANGE_FROM_STORE,   /* a restore, a rollback, or a stored resource that is written again */
+    CHANGE_FROM_FILE,    /* the server's configuration file */
+    CHANGE_FROM_OBJECTS, /* Kubernetes objects */
+    CHANGE_FROM_CLIENT,
+};
+
 struct change_part {
     enum change_command command;
+    enum change_origin origin;
     struct model_resource *resource; /* PUT, else NULL; owned */
     struct model_ref ref;            /* points into resource, or into key for a DELETE */
     char *path;                      /* owned */
@@ -44,5 +54,9 @@ void change_part_finish(struct change_part *e);
 
 /* Returns true if the part has that command and kind. */
 bool change_part_is(const struct change_part *e, enum change_command command, enum model_kind kind);
+
+/* Returns true if a check may reject what the part changes. It only warns of the origin tolerated,
+ * and of those before it. */
+bool change_part_is_new(const struct change_part *e, enum change_origin tolerated);
 
 #endif

@@ -429,10 +429,8 @@ static void check(struct change *c)
         return;
     model_problems_finish(&c->result.warnings);
     c->result.has_guard_gap = false;
-    const bool is_replay = c->is_restore || c->is_rollback || strcmp(c->source, "config") == 0;
-    change_check_run(c->view, s->facts, c->parts.v, c->parts.n, is_replay || c->is_derived,
-                     &c->result);
-    change_trial_check(c->view, c->parts.v, c->parts.n, is_replay, &c->result);
+    change_check_run(c->view, s->facts, c->parts.v, c->parts.n, &c->result);
+    change_trial_check(c->view, c->parts.v, c->parts.n, &c->result);
     change_sockets_check(s->options.unix_sockets, c->parts.v, c->parts.n, &c->result);
     change_discovery_check(s->options.has_kubernetes, c->parts.v, c->parts.n, &c->result);
     if (c->set[0] != '\0' && !c->adopt)

@@ -57,7 +57,6 @@ struct check {
     struct users *users; /* one per part */
     struct namespaces namespaces;
     bool deletes; /* some part is a deletion, or may change a collection or module of a policy */
-    bool is_replay;
     bool puts_modules; /* some part puts a module */
     bool deletes_modules;
     json_t *canaries; /* by namespace, as canaries_of() returns them */
@@ -126,7 +125,7 @@ static void check_route_paths(struct check *c, const struct change_part *e)
 /* Returns true if the part, which may be NULL, puts a source that the module does not have yet. */
 static bool is_new_source(const struct change_part *e)
 {
-    return e != NULL && !e->resource->was_stored &&
+    return e != NULL && change_part_is_new(e, CHANGE_FROM_OBJECTS) &&
            (e->before == NULL ||
             strcmp(e->resource->module.payload, e->before->module.payload) != 0);
 }
@@ -137,14 +136,14 @@ static bool is_new_listing(const struct change_part *e, const char *module)
     for (size_t i = 0; e->before != NULL && i < e->before->route.modules.n; i++)
         if (strcmp(e->before->route.modules.v[i], module) == 0)
             return false;
-    return !e->resource->was_stored;
+    return change_part_is_new(e, CHANGE_FROM_OBJECTS);
 }
 
 static struct model_problems *list_for(const struct check *c, enum change_chain_level level,
                                        bool is_new)
 {
-    const bool rejects = level == CHANGE_CHAIN_ERROR ||
-                         (level == CHANGE_CHAIN_ERROR_IF_NEW && is_new && !c->is_replay);
+    const bool rejects =
+        level == CHANGE_CHAIN_ERROR || (level == CHANGE_CHAIN_ERROR_IF_NEW && is_new);
     return rejects ? c->problems : c->warnings;
 }
 
@@ -179,10 +178,10 @@ static void report_in_canary(void *user, size_t index, size_t other, enum change
 {
     const struct canary_report *r = user;
     const struct change_part *e = r->canary != NULL ? r->canary : r->cause;
-    const bool is_new = r->canary != NULL &&
-                        (is_new_source(e) ||
-                         (!e->resource->was_stored && strcmp(e->before->module.version_of,
-                                                             e->resource->module.version_of) != 0));
+    const bool is_new =
+        r->canary != NULL && (is_new_source(e) || (change_part_is_new(e, CHANGE_FROM_OBJECTS) &&
+                                                   strcmp(e->before->module.version_of,
+                                                          e->resource->module.version_of) != 0));
     (void)index;
     (void)other;
     if (level == CHANGE_CHAIN_ERROR)
@@ -304,7 +303,7 @@ static void check_roles(struct check *c, const struct change_part *e, const json
 /* Earlier releases allowed the prefix. */
 static void check_module_name(struct check *c, const struct change_part *e)
 {
-    const bool is_new = e->before == NULL && !e->resource->was_stored;
+    const bool is_new = e->before == NULL && change_part_is_new(e, CHANGE_FROM_OBJECTS);
     if (builtin_modules_has_prefix(e->ref.name)) {
         change_check_problem(list_for(c, CHANGE_CHAIN_ERROR_IF_NEW, is_new), e->path, "name",
                              "the prefix " BUILTIN_MODULES_PREFIX
@@ -687,15 +686,13 @@ static void check_uses(struct check *c)
 }
 
 void change_check_run(struct change_view *v, struct validation_cache *facts,
-                      struct change_part *parts, size_t n, bool is_replay,
-                      struct change_result *result)
+                      struct change_part *parts, size_t n, struct change_result *result)
 {
     struct check c = {
         .view = v,
         .facts = facts,
         .parts = parts,
         .n = n,
-        .is_replay = is_replay,
         .problems = &result->problems,
         .warnings = &result->warnings,
         .error = &result->error,

@@ -9,11 +9,9 @@
 struct validation_cache;
 
 /* Adds all errors of the n parts to result's problems, and legal but ineffective settings to its
- * warnings. If the only part is a DELETE, sets result's error instead (NOT_FOUND or CONFLICT).
- * is_replay: the parts may have been written for an earlier release, as at a start or restore. */
+ * warnings. If the only part is a DELETE, sets result's error instead (NOT_FOUND or CONFLICT). */
 void change_check_run(struct change_view *v, struct validation_cache *facts,
-                      struct change_part *parts, size_t n, bool is_replay,
-                      struct change_result *result);
+                      struct change_part *parts, size_t n, struct change_result *result);
 
 /* Adds a problem at "path.field", or at whichever of the two is not empty. */
 void change_check_problem(struct model_problems *problems, const char *path, const char *field,

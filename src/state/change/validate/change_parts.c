@@ -30,6 +30,16 @@ static int compare(const void *a, const void *b)
     return ra < rb ? -1 : ra > rb;
 }
 
+static enum change_origin origin_of(const struct change_request *request,
+                                    const struct change_part *e)
+{
+    if (e->resource != NULL && e->resource->was_stored)
+        return CHANGE_FROM_STORE;
+    if (str_eq(request->source, STR("config")))
+        return CHANGE_FROM_FILE;
+    return request->is_derived ? CHANGE_FROM_OBJECTS : CHANGE_FROM_CLIENT;
+}
+
 static void copy_items(struct change_parts *p, const struct change_request *request,
                        struct change_result *result)
 {
@@ -37,6 +47,7 @@ static void copy_items(struct change_parts *p, const struct change_request *requ
     for (size_t i = 0; i < request->item_count; i++) {
         const struct change_item *item = &request->items[i];
         if (change_part_init(&p->v[p->n], item)) {
+            p->v[p->n].origin = origin_of(request, &p->v[p->n]);
             p->n++;
         } else if (item->command == CHANGE_DELETE && request->item_count == 1) {
             (void)err_set(&result->error, ERR_NOT_FOUND, "no %s can have such a name",

@@ -89,7 +89,7 @@ static void check_port(struct check *c, const struct change_part *part)
 {
     const int64_t port = part->resource->listener.port;
     const struct model_strings *allowed = c->ports->allowed;
-    const bool is_new = !part->resource->was_stored &&
+    const bool is_new = change_part_is_new(part, CHANGE_FROM_STORE) &&
                         (part->before == NULL || part->before->listener.port != port ||
                          !model_listener_opens_port(&part->before->listener));
     struct model_problems *to = is_new ? c->problems : c->warnings;

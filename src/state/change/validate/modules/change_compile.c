@@ -127,7 +127,7 @@ static void on_policy_checked(void *user, const json_t *problems, const struct e
 static bool check_wasm_permission(const struct change_compile *c, const struct change_part *e,
                                   bool uses_wasm)
 {
-    if (!uses_wasm || c->is_restore || e->resource->was_stored ||
+    if (!uses_wasm || !change_part_is_new(e, CHANGE_FROM_STORE) ||
         module_wasm_is_allowed(c->options->wasm_namespaces, e->ref.ns))
         return true;
     change_check_problem(&c->result->problems, e->path, "payload", MODULE_WASM_NOT_ALLOWED,

@@ -52,11 +52,11 @@ void change_trial_record(struct change_part *part, const json_t *problems, const
     buf_finish(&text);
 }
 
-static bool is_unchanged(const struct change_part *p)
+static bool is_new_source(const struct change_part *p)
 {
-    const struct model_module *m = &p->resource->module;
-    return p->resource->was_stored ||
-           (p->before != NULL && strcmp(p->before->module.payload, m->payload) == 0);
+    return change_part_is_new(p, CHANGE_FROM_FILE) &&
+           (p->before == NULL ||
+            strcmp(p->before->module.payload, p->resource->module.payload) != 0);
 }
 
 /* Returns true if a module of the namespace may stand in for a built-in one that p imports, as one
@@ -79,7 +79,7 @@ static bool may_import_library(struct change_view *v, const struct change_part *
 }
 
 void change_trial_check(struct change_view *v, const struct change_part *parts, size_t n,
-                        bool is_replay, struct change_result *result)
+                        struct change_result *result)
 {
     for (size_t i = 0; i < n; i++) {
         const struct change_part *p = &parts[i];
@@ -87,7 +87,7 @@ void change_trial_check(struct change_view *v, const struct change_part *parts, 
             continue;
         if (p->is_load_unknown) {
             change_check_problem(&result->warnings, p->path, "payload", "%s", p->load_problem);
-        } else if (is_replay || is_unchanged(p)) {
+        } else if (!is_new_source(p)) {
             change_check_problem(&result->warnings, p->path, "payload",
                                  "%s" CHANGE_TRIAL_CANNOT_LOAD "%s", p->label.p, p->load_problem);
         } else {

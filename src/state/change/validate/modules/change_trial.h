@@ -11,9 +11,9 @@
 void change_trial_record(struct change_part *part, const json_t *problems, const struct err *error);
 
 /* Adds a problem for each module that failed its trial. It is a warning if the source is unchanged,
- * or with is_replay: the parts may have been accepted before, as at a start or restore. */
+ * stored, or in the configuration file. */
 void change_trial_check(struct change_view *v, const struct change_part *parts, size_t n,
-                        bool is_replay, struct change_result *result);
+                        struct change_result *result);
 
 /* Follows the module in such a warning. */
 #define CHANGE_TRIAL_CANNOT_LOAD " cannot load: "

@@ -34,7 +34,7 @@ static void check_value(const struct change_hosts_request *r, const struct chang
     if (value == NULL || directories_find(allowed, ns, json_text_str(value)) < allowed->n)
         return;
     const bool is_old =
-        r->is_restore || part->resource->was_stored ||
+        !change_part_is_new(part, CHANGE_FROM_STORE) ||
         (part->before != NULL && json_equal(value, value_of(part->before, path, key)));
     char field[POLICIES_PATH_SIZE];
     struct buf list;

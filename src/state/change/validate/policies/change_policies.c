@@ -79,7 +79,7 @@ struct target_check {
 static bool is_new_reference(const struct target_check *c, const char *path)
 {
     const struct change_part *e = c->part;
-    return !c->request->is_config && !c->request->is_restore && !e->resource->was_stored &&
+    return change_part_is_new(e, CHANGE_FROM_FILE) &&
            (e->before == NULL || !json_equal(policies_value_at(*policies_of(e->before), path),
                                              policies_value_at(*policies_of(e->resource), path)));
 }

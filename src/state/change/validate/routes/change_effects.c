@@ -34,7 +34,7 @@ static void check_new(const struct place *at, const struct policies_field *f, co
         return;
     const json_t *before =
         part->before != NULL ? policies_value_at(*policies_of(part->before), f->path) : NULL;
-    if (at->request->is_config || part->resource->was_stored || json_equal(value, before))
+    if (!change_part_is_new(part, CHANGE_FROM_FILE) || json_equal(value, before))
         warn(at, e.msg);
     else
         change_check_problem(&at->request->result->problems, part->path, at->field, "%s", e.msg);
@@ -273,8 +273,7 @@ static void check_route_rules(struct place *at)
         const json_t *section = json_object_get(c.route->policies, (*s)->fields[0].path);
         if ((*s)->check_route == NULL || !json_is_object(section))
             continue;
-        l.is_new = !at->request->is_config && !at->request->is_restore &&
-                   !part->resource->was_stored &&
+        l.is_new = change_part_is_new(part, CHANGE_FROM_FILE) &&
                    !json_equal(section, json_object_get(before, (*s)->fields[0].path));
         (*s)->check_route(&c, section);
     }

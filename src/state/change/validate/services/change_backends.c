@@ -92,7 +92,7 @@ static bool may_dangle(const struct shared_check *c, const char *name)
 {
     const struct change_part *e = c->part;
     struct search s = {.name = name};
-    if (c->request->is_config || c->request->is_restore || e->resource->was_stored)
+    if (!change_part_is_new(e, CHANGE_FROM_FILE))
         return true;
     if (e->before != NULL)
         policies_each_reference(*policies_of(e->before), find_service, &s);

@@ -10,8 +10,9 @@ void change_discovery_check(bool has_kubernetes, const struct change_part *parts
         if (!change_part_is(&parts[i], CHANGE_PUT, MODEL_SERVICE) ||
             str_of(r->service.upstream.discover[MODEL_DISCOVERY_kubernetes]).len == 0)
             continue;
-        change_check_problem(r->was_stored ? &result->warnings : &result->problems, parts[i].path,
-                             "discover.kubernetes",
+        change_check_problem(change_part_is_new(&parts[i], CHANGE_FROM_STORE) ? &result->problems
+                                                                              : &result->warnings,
+                             parts[i].path, "discover.kubernetes",
                              "needs kubernetes.enabled in the server's configuration");
     }
 }

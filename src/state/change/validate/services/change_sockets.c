@@ -16,7 +16,7 @@ static bool is_old(const struct change_part *part, bool is_backup, const char *u
         if (strcmp(urls_of(part->before, is_backup)->v[i], url) == 0)
             return true;
     }
-    return part->resource->was_stored;
+    return !change_part_is_new(part, CHANGE_FROM_STORE);
 }
 
 static void check_urls(struct socket_path_rules rules, const struct change_part *part,
