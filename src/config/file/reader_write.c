@@ -5,7 +5,7 @@
 #include "config/model/model.h"
 #include "core/codec/json/json_access.h"
 
-/* Writes a single host as a string: the common form, and the only one that older versions read. */
+/* Writes a single host as a string, which is the common form. */
 static json_t *write_hosts(const struct model_strings *list)
 {
     return list->n == 1 ? json_text_string(str_of(list->v[0])) : model_strings_encode(list);

@@ -221,18 +221,6 @@ enum err_code node_segment_create(const struct node_segment_options *options, in
     return ERR_OK;
 }
 
-/* The segment of an earlier build ends before one of the last tables. It is extended, so that an
- * upgrade keeps its counts and caches. */
-static bool has_all_tables(int fd, const struct header *h, off_t size)
-{
-    const struct layout l = layout_of(h);
-    const bool is_earlier = (size_t)size == l.adaptive || (size_t)size == l.verified ||
-                            (size_t)size == l.pending || (size_t)size == l.pending_end ||
-                            (size_t)size == l.names || (size_t)size == l.canary_entries ||
-                            (size_t)size == l.history;
-    return (size_t)size == l.size || (is_earlier && ftruncate(fd, (off_t)l.size) == 0);
-}
-
 enum err_code node_segment_map(int fd, struct node_segment **ret, struct err *e)
 {
     struct header h = {0};
@@ -242,7 +230,7 @@ enum err_code node_segment_map(int fd, struct node_segment **ret, struct err *e)
         h.rate_buckets > SLOTS_MAX || h.counts > SLOTS_MAX || h.upstreams > SLOTS_MAX ||
         h.cache_bytes < NODE_CACHE_BYTES_MIN || h.http_cache_bytes < NODE_CACHE_BYTES_MIN ||
         h.breakers > SLOTS_MAX || h.series > SLOTS_MAX || h.custom_series > SLOTS_MAX ||
-        h.endpoints > SLOTS_MAX || h.quotas > SLOTS_MAX || !has_all_tables(fd, &h, st.st_size))
+        h.endpoints > SLOTS_MAX || h.quotas > SLOTS_MAX || (size_t)st.st_size != layout_of(&h).size)
         return err_set(e, ERR_INVALID,
                        "descriptor %d is not a shared memory segment of this version", fd);
     void *memory = shm_map(fd, layout_of(&h).size, e);

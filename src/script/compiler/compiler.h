@@ -20,7 +20,7 @@
  * "mayUseFunction" is true, except in modules that an earlier release stored
  * (docs/internals/design/module-runtime.md).
  * "guessesRequestBody" and "awaitsResponseBody" weaken the two "reads" flags
- * (js/compiler/body_guess.ts). An earlier release ignores them, and buffers.
+ * (js/compiler/body_guess.ts).
  * "optionsSchema" is the schema that the source exports (config/model/modules/options_schema.h).
  * Only the library of dgate-runtime test has "runsTests": true.
  * Only the validate policy's module has "readsBodyExcept": [media types], and "boundsWork": true,

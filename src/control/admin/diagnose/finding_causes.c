@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 
-#include "control/admin/diagnose/route_health.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
 #include "state/change/stored_resource.h"

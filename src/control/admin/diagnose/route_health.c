@@ -153,9 +153,8 @@ static void on_route(void *user, const struct model_ref *ref, struct str value)
                              state == ROUTE_HEALTH_REJECTING, text, &e)) {
         json_t *failure = admin_failures_encode(&e, ref->ns, ref->name);
         json_put(item, "failure", failure);
-        if (is_fixed_response(failure) ||
-            (r.server_errors == 0 && is_guard_rejection(&e, value) &&
-             !has_admitted(l, found->slot)))
+        if (is_fixed_response(failure) || (r.server_errors == 0 && is_guard_rejection(&e, value) &&
+                                           !has_admitted(l, found->slot)))
             json_put_bool(item, "expected", true);
     }
     json_push(l->items, item);

@@ -9,7 +9,7 @@
  * value. Workers of two releases share the entries during an upgrade. */
 struct prefix {
     int64_t born_ns;
-    uint64_t body_id; /* without has_id: from an earlier release, and born_ns stands in for it */
+    uint64_t body_id;
     int64_t fresh;
     int64_t revalidate;
     int64_t error;
@@ -17,6 +17,7 @@ struct prefix {
     uint32_t status;
 };
 
+/* UNTIL 0.4: workers of 0.3.0 disregard a body_id without this bit. */
 static const uint64_t has_id = UINT64_C(1) << 63;
 
 uint64_t cache_entry_make_body_id(void)
@@ -72,7 +73,7 @@ bool cache_entry_read(struct str bytes, size_t len, struct arena *a, struct cach
                       .revalidate = prefix.revalidate,
                       .error = prefix.error},
         .status = (uint16_t)prefix.status,
-        .body_id = prefix.body_id >= has_id ? prefix.body_id : (uint64_t)prefix.born_ns | has_id,
+        .body_id = prefix.body_id,
     };
     if (!read_string(&bytes, &ret->upstream) || !read_string(&bytes, &ret->target))
         return false;

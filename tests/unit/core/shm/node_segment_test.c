@@ -1,13 +1,9 @@
 #include "core/io/resolver.h"
-#include "core/shm/node_canaries.h"
 #include "core/shm/node_counts.h"
 #include "core/shm/node_health.h"
-#include "core/shm/node_history.h"
-#include "core/shm/node_inboxes.h"
 #include "core/shm/node_names.h"
 #include "core/shm/node_rate.h"
 #include "core/shm/node_segment.h"
-#include "core/shm/node_verified.h"
 #include "testing.h"
 
 static const struct node_segment_options OPTIONS = {
@@ -77,40 +73,15 @@ static void test_rejects_invalid_segment(void **state)
     (void)close(fd);
 }
 
-/* A hot upgrade inherits a segment without the newer tables. */
-static void test_extends_earlier_segment(void **state)
+static void test_rejects_a_short_segment(void **state)
 {
     (void)state;
     struct node_segment *s = NULL;
     int fd = -1;
     assert_int_equal(node_segment_create(&OPTIONS, &fd, &s, NULL), ERR_OK);
     node_segment_unmap(s);
-    const off_t size = lseek(fd, 0, SEEK_END);
-    const size_t unaligned = node_inboxes_size(OPTIONS.workers) + node_names_size() +
-                             node_canaries_entries_size() + node_history_size();
-    const size_t since_release =
-        node_history_size() + (64 - unaligned % 64) % 64 + node_rate_size(1024);
-    const size_t newest = node_names_size() + node_canaries_entries_size() + since_release;
-    const size_t pending = node_series_pending_size(OPTIONS.workers);
-    /* Padding of less than the alignment precedes the inboxes. */
-    const off_t last_tables = (off_t)(node_inboxes_size(OPTIONS.workers) + newest);
-    off_t end = size - last_tables;
-    for (;; end -= (off_t)sizeof(uint32_t)) {
-        assert_true(size - end < last_tables + NODE_INBOXES_ALIGN);
-        assert_int_equal(ftruncate(fd, end), 0);
-        if (node_segment_map(fd, &s, NULL) == ERR_OK)
-            break;
-    }
-    node_segment_unmap(s);
-    const size_t inboxes = (size_t)(size - end);
-    const size_t missing[] = {since_release, newest, inboxes, inboxes + pending,
-                              inboxes + pending + node_verified_size()};
-    for (size_t i = 0; i < sizeof(missing) / sizeof(missing[0]); i++) {
-        assert_int_equal(ftruncate(fd, size - (off_t)missing[i]), 0);
-        assert_int_equal(node_segment_map(fd, &s, NULL), ERR_OK);
-        assert_int_equal(lseek(fd, 0, SEEK_END), size);
-        node_segment_unmap(s);
-    }
+    assert_int_equal(ftruncate(fd, lseek(fd, 0, SEEK_END) - 1), 0);
+    assert_int_equal(node_segment_map(fd, &s, NULL), ERR_INVALID);
     (void)close(fd);
 }
 
@@ -139,7 +110,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_two_mappings),
         cmocka_unit_test(test_names_are_bounded_per_owner),
-        cmocka_unit_test(test_extends_earlier_segment),
+        cmocka_unit_test(test_rejects_a_short_segment),
         cmocka_unit_test(test_rejects_invalid_segment),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
