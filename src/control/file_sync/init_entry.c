@@ -1,8 +1,11 @@
 #include "control/file_sync/init_entry.h"
 
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "config/file/reload/reload_socket.h"
+#include "config/model/fields/fields.h"
 #include "config/model/site_credentials.h"
 #include "control/file_sync/init_attempt.h"
 #include "control/file_sync/init_files.h"
@@ -23,9 +26,12 @@ struct entry {
     json_t *files;       /* may be NULL */
     struct str init_key; /* of its hash */
     struct init_hash hash;
+    char settled_hash[JSON_HASH_SIZE]; /* also covers the late tag */
     struct str applied; /* the hash of the entry that any file wrote last; empty: none */
     bool is_last;       /* that is this one */
     struct change_writer_state state;
+    const char *late_tag; /* that a write gives its route (init_sites.h); may be NULL */
+    bool lacks_tag;       /* the stored route does */
 };
 
 enum entry_version {
@@ -82,11 +88,21 @@ static bool check_drift(struct init_attempt *a, const struct entry *e)
     return differs && why == NULL;
 }
 
+/* An entry that gives tags of its own replaces the stored ones, so its list needs the late tag. */
+static void list_late_tag(const struct entry *e)
+{
+    if (e->late_tag != NULL && fields_member(e->fields, "tags") != NULL)
+        init_sites_set_tag(*e->w.resource, e->late_tag);
+}
+
 /* Takes the entry's resource, and returns it as it will be stored. */
 static const struct model_resource *put_entry(struct init_attempt *a, const struct entry *e)
 {
+    list_late_tag(e);
     change_writer_merge(&a->writer, &e->w, &a->problems);
     struct model_resource *r = *e->w.resource;
+    if (e->late_tag != NULL)
+        init_sites_set_tag(r, e->late_tag);
     const struct change_item item = {.command = CHANGE_PUT,
                                      .resource = r,
                                      .path = init_attempt_copy(a, str_of(e->w.path)).p,
@@ -151,6 +167,7 @@ static bool record_grant(struct init_attempt *a, const struct entry *e)
     const struct init_grants_entry grant = {.ref = model_ref_of(*e->w.resource),
                                             .fields = e->fields,
                                             .hash = e->hash.text,
+                                            .has_late_tag = e->late_tag != NULL,
                                             .was_applied = e->applied.len > 0};
     return init_grants_add(&a->grants, &grant) && init_attempt_respects_others(a);
 }
@@ -198,6 +215,17 @@ static void note_if_undoing(struct init_attempt *a, const struct entry *e, bool 
                                    : "which others deleted, because its entry changed");
 }
 
+/* Returns true if an unchanged entry is to be written for its tag. A cluster node does so only with
+ * a change to its file, so that it never takes turns with a node whose entry has no tag. */
+static bool check_tag(struct init_attempt *a, const struct entry *e)
+{
+    if (!e->lacks_tag || !e->is_last || a->only_records || a->is_unchanged ||
+        init_drift_rejection(&a->drift, e->w.path) != NULL)
+        return false;
+    init_drift_add_restored(&a->drift, e->w.path); /* so that a rejection fails no start */
+    return true;
+}
+
 /* Like put_entry(). Returns NULL if the entry is unchanged and needs no restoring. */
 static const struct model_resource *write_entry(struct init_attempt *a, const struct entry *e)
 {
@@ -208,19 +236,33 @@ static const struct model_resource *write_entry(struct init_attempt *a, const st
         note_if_undoing(a, e, is_renewed);
         return put_entry(a, e);
     }
-    if (check_drift(a, e))
+    if (check_drift(a, e) || check_tag(a, e))
         return put_entry(a, e);
     keep_entry(a, e, version);
     return NULL;
 }
 
-static json_t *find_surplus(const struct init_attempt *a, const struct entry *e,
-                            const json_t *restored)
+/* Compares the late tag with the stored route. It stays away if it would end an exception. */
+static void compare_tag(struct entry *e, const struct model_resource *stored)
+{
+    if (init_sites_has_tag(stored, e->late_tag))
+        list_late_tag(e);
+    else if (init_sites_tag_ends_exception(*e->w.resource, e->w.stated, stored))
+        e->late_tag = NULL;
+    else
+        e->lacks_tag = true;
+}
+
+/* Returns the surplus of the stored resource, or NULL. */
+static json_t *compare_with_stored(const struct init_attempt *a, struct entry *e,
+                                   const json_t *restored)
 {
     const struct model_resource *r = *e->w.resource;
     if (!e->w.is_owned || (restored == NULL && r->kind != MODEL_ROUTE))
         return NULL;
     struct model_resource *stored = change_writer_stored(&a->writer, r->kind, e->w.key);
+    if (stored != NULL && e->late_tag != NULL)
+        compare_tag(e, stored);
     json_t *surplus = stored != NULL ? init_sites_surplus(r, e->w.stated, stored, restored) : NULL;
     model_destroy(stored);
     return surplus;
@@ -248,7 +290,7 @@ static void settle_entry(struct init_attempt *a, struct entry *e)
     const enum model_kind kind = (*e->w.resource)->kind;
     const size_t found = a->drift.found.n;
     json_t *restored = change_restored_fields(a->read, e->w.key);
-    json_t *surplus = find_surplus(a, e, restored);
+    json_t *surplus = compare_with_stored(a, e, restored);
     e->w.surplus = a->is_current ? surplus : NULL;
     e->state = change_writer_inspect(&a->writer, &e->w);
     const struct model_resource *written = write_entry(a, e);
@@ -257,8 +299,9 @@ static void settle_entry(struct init_attempt *a, struct entry *e)
     const bool has_drift = a->drift.found.n > found || found >= MODEL_PROBLEMS_MAX;
     if (!has_drift && restored != NULL && a->is_current)
         vec_push(&a->writer.ops, change_restored_clear(e->w.key));
-    if (!has_drift && e->w.is_owned && a->last_settled != NULL)
-        init_settled_add(&a->settled, kind, e->hash.text, e->w.key,
+    if (!has_drift && e->w.is_owned && a->last_settled != NULL &&
+        (written != NULL || !e->lacks_tag))
+        init_settled_add(&a->settled, kind, e->settled_hash, e->w.key,
                          written != NULL ? 0 : e->state.revision);
     json_decref(surplus);
     json_decref(restored);
@@ -279,8 +322,10 @@ static void list_entry(struct init_attempt *a, struct entry *e, struct str init_
 /* Keeps a listed entry without a look at its resource. */
 static void skip_entry(struct init_attempt *a, const struct entry *e)
 {
-    struct init_grants_entry grant = {
-        .fields = e->fields, .hash = e->hash.text, .was_applied = true};
+    struct init_grants_entry grant = {.fields = e->fields,
+                                      .hash = e->hash.text,
+                                      .has_late_tag = e->late_tag != NULL,
+                                      .was_applied = true};
     (void)!model_key_parse(e->w.key, &grant.ref);
     (void)init_grants_add(&a->grants, &grant);
     change_writer_keep(&a->writer, e->w.key);
@@ -295,7 +340,8 @@ static bool skip_if_settled(struct init_attempt *a, enum model_kind kind, struct
     struct str key = {0};
     if (a->last_settled == NULL || !e->w.is_owned || e->files != NULL)
         return false;
-    const uint64_t revision = init_settled_find(a->last_settled, a->read, kind, e->hash.text, &key);
+    const uint64_t revision =
+        init_settled_find(a->last_settled, a->read, kind, e->settled_hash, &key);
     if (revision == 0 || !init_hash_key(init_key, key))
         return false;
     list_entry(a, e, buf_str(init_key));
@@ -303,7 +349,7 @@ static bool skip_if_settled(struct init_attempt *a, enum model_kind kind, struct
         (kind != MODEL_DOCUMENT && !change_writer_is_undisputed(&a->writer, key, e->applied)))
         return false;
     skip_entry(a, e);
-    init_settled_add(&a->settled, kind, e->hash.text, key, revision);
+    init_settled_add(&a->settled, kind, e->settled_hash, key, revision);
     return true;
 }
 
@@ -326,16 +372,28 @@ static void add_decoded(struct init_attempt *a, struct entry *e, struct buf *ini
         settle_entry(a, e);
 }
 
+static void set_settled_hash(struct entry *e)
+{
+    char text[JSON_HASH_SIZE + MODEL_NAME_MAX];
+    memcpy(e->settled_hash, e->hash.text, sizeof(e->settled_hash));
+    if (e->late_tag == NULL)
+        return;
+    (void)snprintf(text, sizeof(text), "%s%s", e->hash.text, e->late_tag);
+    json_hash_values(str_of(text), NULL, 0, e->settled_hash);
+}
+
 void init_entry_add(struct init_attempt *a, enum model_kind kind, json_t *entry, const char *path,
-                    bool is_top_level)
+                    bool is_top_level, const char *late_tag)
 {
     const char *default_ns = a->config->disable_default_namespace ? NULL : "default";
     struct model_resource *r = NULL;
     struct buf init_key;
     struct entry e = {.w = {.resource = &r, .path = path, .is_owned = is_top_level},
                       .fields = entry,
+                      .late_tag = late_tag,
                       .files = init_files_of(a->files, entry)};
     e.hash = init_hash_of_entry(entry, e.files);
+    set_settled_hash(&e);
     buf_init(&init_key, STORE_KEY_MAX);
     if (!skip_if_settled(a, kind, &e, &init_key))
         r = model_decode(kind, entry, MODEL_FROM_CONFIG, default_ns, path, &a->problems);

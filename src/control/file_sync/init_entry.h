@@ -7,8 +7,9 @@
 
 struct init_attempt;
 
-/* Adds the entry's writes, records and problems to a. path names the entry in messages. */
+/* Adds the entry's writes, records and problems to a. path names the entry in messages. late_tag
+ * is from init_sites_late_tag(). */
 void init_entry_add(struct init_attempt *a, enum model_kind kind, json_t *entry, const char *path,
-                    bool is_top_level);
+                    bool is_top_level, const char *late_tag);
 
 #endif

@@ -47,7 +47,7 @@ bool init_grants_add(struct init_grants *g, const struct init_grants_entry *e)
     char fingerprint[JSON_HASH_SIZE];
     const bool is_credential = site_credentials_is_document(&e->ref);
     const bool is_exception = e->ref.kind == MODEL_ROUTE &&
-                              site_members_tag_of(e->fields) != NULL &&
+                              (e->has_late_tag || site_members_tag_of(e->fields) != NULL) &&
                               site_members_is_exception(e->fields);
     if (g->withheld == NULL || (!is_credential && !is_exception))
         return false;

@@ -24,6 +24,7 @@ struct init_grants_entry {
     struct model_ref ref;
     const json_t *fields; /* as in the file */
     const char *hash;     /* of fields */
+    bool has_late_tag;    /* see init_sites.h */
     bool was_applied;     /* a file wrote the resource, and none has deleted it since */
 };
 

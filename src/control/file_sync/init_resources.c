@@ -14,6 +14,7 @@
 #include "control/file_sync/init_node.h"
 #include "control/file_sync/init_prune.h"
 #include "control/file_sync/init_redirects.h"
+#include "control/file_sync/init_sites.h"
 #include "core/base/container.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
@@ -170,7 +171,8 @@ static void collect(struct init_attempt *a)
             (void)snprintf(path, sizeof(path), "%s%s[%zu]",
                            i < initial ? "proxy.init_resources." : "", LISTS[l].list,
                            i < initial ? i : i - initial);
-            init_entry_add(a, LISTS[l].kind, json_array_get(list, i), path, i >= initial);
+            init_entry_add(a, LISTS[l].kind, json_array_get(list, i), path, i >= initial,
+                           init_sites_late_tag(a->config, LISTS[l].kind, i));
         }
         if (l == 0)
             add_default_namespace(a);

@@ -5,12 +5,14 @@
 
 #include "config/file/origins.h"
 #include "config/file/sites/site_members.h"
+#include "config/file/sites/sites.h"
 #include "config/model/fields/fields.h"
 #include "config/model/policies/policies.h"
 #include "config/model/policies/restrictions.h"
 #include "config/model/site_credentials.h"
 #include "control/file_sync/init_hash.h"
 #include "core/base/container.h"
+#include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
 #include "state/change/apply/change_restored.h"
 #include "state/change/stored_resource.h"
@@ -67,10 +69,10 @@ static bool is_tagged(const struct model_resource *r)
     return false;
 }
 
-json_t *init_sites_surplus(const struct model_resource *entry, change_merge_mask stated,
-                           const struct model_resource *stored, const json_t *restored)
+static json_t *find_surplus(const struct model_resource *entry, change_merge_mask stated,
+                            const struct model_resource *stored, const json_t *restored,
+                            bool is_site)
 {
-    const bool is_site = is_tagged(entry) || is_tagged(stored);
     if (!is_site && restored == NULL)
         return NULL;
     json_t *present = change_merge_fields(stored, CHANGE_MERGE_ALL);
@@ -97,12 +99,62 @@ json_t *init_sites_surplus(const struct model_resource *entry, change_merge_mask
     return surplus;
 }
 
+json_t *init_sites_surplus(const struct model_resource *entry, change_merge_mask stated,
+                           const struct model_resource *stored, const json_t *restored)
+{
+    return find_surplus(entry, stated, stored, restored, is_tagged(entry) || is_tagged(stored));
+}
+
+/* --- late tags --- */
+
+const char *init_sites_late_tag(const struct config *c, enum model_kind kind, size_t index)
+{
+    const size_t first = (size_t)json_get_int(json_object_get(c->top_level, "first"), "routes");
+    if (kind != MODEL_ROUTE || index < first)
+        return NULL;
+    return json_string_value(
+        json_array_get(json_object_get(c->origins, SITES_LATE_TAGS), index - first));
+}
+
+bool init_sites_has_tag(const struct model_resource *route, const char *tag)
+{
+    return model_strings_has(&route->route.tags, tag);
+}
+
+void init_sites_set_tag(struct model_resource *route, const char *tag)
+{
+    struct model_strings *tags = &route->route.tags;
+    size_t kept = 0;
+    if (model_strings_has(tags, tag))
+        return;
+    for (size_t i = 0; i < tags->n; i++) {
+        if (str_starts(str_of(tags->v[i]), STR(SITE_MEMBERS_TAG)))
+            free(tags->v[i]);
+        else
+            tags->v[kept++] = tags->v[i];
+    }
+    tags->n = kept;
+    if (kept < FIELDS_LIST_MAX) /* the store could not decode a longer list */
+        vec_push(tags, mem_strdup(tag));
+}
+
+bool init_sites_tag_ends_exception(const struct model_resource *entry, change_merge_mask stated,
+                                   const struct model_resource *stored)
+{
+    json_t *exceptions = find_surplus(entry, stated, stored, NULL, !is_tagged(stored));
+    const bool found = exceptions != NULL;
+    json_decref(exceptions);
+    return found;
+}
+
 /* --- routes --- */
 
-static json_t *keys_of(const json_t *route)
+/* late_tag may be NULL. */
+static json_t *keys_of(const json_t *route, const char *late_tag)
 {
     const struct str ns = json_text_str(fields_member(route, "namespace"));
-    return site_members_keys(route, ns.len > 0 ? ns.p : "default", true);
+    return site_members_keys(route, ns.len > 0 ? ns.p : "default",
+                             late_tag != NULL ? late_tag : site_members_tag_of(route), true);
 }
 
 static json_t *index_sites(const struct config *c)
@@ -114,7 +166,9 @@ static json_t *index_sites(const struct config *c)
         char path[PATH_SIZE];
         (void)snprintf(path, sizeof(path), "routes[%zu]", i - first);
         char *place = origins_translate(c->origins, str_of(path)); /* only sites have one */
-        json_t *keys = place != NULL ? keys_of(json_array_get(routes, i)) : NULL;
+        json_t *keys = place != NULL ? keys_of(json_array_get(routes, i),
+                                               init_sites_late_tag(c, MODEL_ROUTE, i))
+                                     : NULL;
         json_each (item, keys)
             json_put_bool(sites, json_string_value(item), true);
         json_decref(keys);
@@ -125,7 +179,7 @@ static json_t *index_sites(const struct config *c)
 
 static bool is_of_listed_site(struct search *s, const json_t *route)
 {
-    json_t *keys = keys_of(route);
+    json_t *keys = keys_of(route, NULL);
     bool found = false;
     if (s->sites == NULL)
         s->sites = index_sites(s->in->config);

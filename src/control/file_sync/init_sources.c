@@ -131,7 +131,10 @@ static json_t *restored_fields(const struct config *c, const struct source *foun
     struct model_resource *wanted = decode(c, found->kind, found->entry);
     const struct change_merge m = {.stated = change_merge_stated(found->kind, found->entry),
                                    .stored = r};
+    const char *tag = init_sites_late_tag(c, found->kind, found->index);
     buf_init(&names, TEXT_MAX);
+    if (wanted != NULL && tag != NULL && r != NULL && init_sites_has_tag(r, tag))
+        init_sites_set_tag(wanted, tag);
     if (wanted != NULL)
         change_merge_list_drift(&m, wanted, &names);
     json_t *surplus =

@@ -147,7 +147,8 @@ test('--requests takes URLs and access logs', async (t) => {
 test('the old side is the server, and --fail-on decides the status', (t) => withGateway({ workers: 1 }, async (gateway) => {
     const more = { set: 'app', secrets: [{ name: 'stored', data: 'hunter' }] };
     more.routes = [{ name: 'hook', paths: ['/hook/${ROOM:-hunter1}'], policies: { respond: { status: 204 } } }];
-    const dir = folder(t, { 'old.json': JSON.stringify(site({ '/admin/**': ACCESS }, more)), 'new.json': JSON.stringify(site({ preserveHost: false }, more)) });
+    const file = (settings) => JSON.stringify(site(settings, more));
+    const dir = folder(t, { 'old.json': file({ '/admin/**': ACCESS }), 'new.json': file({ '/admin/**': ACCESS, preserveHost: false }), 'open.json': file({}) });
     const run = async (line, status, pattern, env) => {
         const result = await dgate(dir, line.split(' '), { env: { DGATE_ADMIN_API: gateway.adminUrl, ...env } });
         assert.deepEqual([result.status, pattern.test(result.stdout)], [status, true], `${line}\n${result.stdout}${result.stderr}`);
@@ -156,7 +157,7 @@ test('the old side is the server, and --fail-on decides the status', (t) => with
     await run('plan -f old.json --fail-on change', 0, /unchanged\n$/);
     await run('plan -f new.json --fail-on guard', 0, /request header host: app.test -> /);
     await run('plan -f new.json --fail-on change', 1, /^(?![^]*hunter)[^]*hook[^]*placeholder secrets/i, { ROOM: 'hunter2' });
-    await run('plan -f new.json --prune --fail-on guard', 1, /403 -> 200: access of \/admin/);
+    await run('plan -f open.json --fail-on guard', 1, /403 -> 200: access of \/admin/);
     await run('plan -f new.json', 0, /Not compared: all requests/, { TMPDIR: join(dir, 'none') });
     await run('plan -f new.json --fail-on guard', 1, /Not compared: all requests/, { TMPDIR: join(dir, 'none') });
     assert.equal((await gateway.proxy('/admin/x', { headers: { host: 'app.test' } })).status, 403);

@@ -79,7 +79,7 @@ test('direct guards hold on every address', async () => {
     });
 });
 
-test('guard gaps and leftover routes are reported for every form of address', async () => {
+test('guard gaps are reported, and removed paths deleted, for every form of address', async () => {
     const port = await freePort();
     await withGateway({ proxy: { listener_ports: [String(port)] } }, async (gateway) => {
         const apply = async (sites) => {
@@ -90,7 +90,7 @@ test('guard gaps and leftover routes are reported for every form of address', as
         const site = { upstream: 'localhost:1', policies: { access: { allow: ['10.0.0.0/8'] } }, '/admin/**': { policies: { access: { allow: ['10.0.0.1'] } } } };
         for (const key of ['http://one.localhost', 'http://a.localhost, http://b.localhost', `:${port}`]) {
             assert.match(await apply({ [key]: { ...site, '/admin/api/**': { retries: 1 } } }), /_admin_api.*guard gap/, key);
-            assert.match(await apply({ [key]: site }), key === 'http://one.localhost' ? /_admin_api is not in the files/ : / 1 to delete/, key);
+            assert.match(await apply({ [key]: site }), / 1 to delete/, key);
         }
     });
 });

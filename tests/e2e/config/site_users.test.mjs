@@ -121,7 +121,6 @@ test('apply closes the removed paths of a site with direct guards', () => withGa
     const admin = { '/admin/**': { auth: { users: users('ann') } } };
     const policies = { respond: { text: 'old' } };
     await apply(gateway, site({ respond: undefined, policies, '/admin/old/**': { policies } }));
-    assert.match(await apply(gateway, site({ respond: undefined, policies })), /still serves \/admin\/old/);
     await gateway.put('route', { name: `${host}_theirs`, hosts: [host], paths: ['/other'], policies: { respond: { status: 204 } } });
     await apply(gateway, site(admin));
     assert.equal(await status(gateway, '/admin/old/a'), 401);
@@ -314,10 +313,11 @@ test('apply removes the last direct setting of a site', () => withGateway({ work
     }
 }));
 
-test('apply rejects a new guard that an older named path would bypass', () => withGateway({ workers: 1 }, async (gateway) => {
+test('apply rejects a new guard that a route without the tag would bypass', () => withGateway({ workers: 1 }, async (gateway) => {
     const policies = { respond: { text: 'old' } };
     const closed = site({ '/admin/**': { auth: { users: users('ann') } } });
-    await apply(gateway, { [`http://${host}`]: { '/admin/a': { name: 'probe', policies }, '/admin/b': { policies } } }, '--set s');
+    const probe = { name: 'probe', hosts: [host], paths: ['/admin/a'], policies };
+    await run(gateway, 'apply -f - --set s', JSON.stringify({ routes: [probe], sites: { [`http://${host}`]: { '/admin/b': { policies } } } }));
     assert.match(await run(gateway, 'apply -f -', JSON.stringify({ sites: closed }), 1), /route default\/probe .* without the guard of \/admin/);
     await run(gateway, 'diff -f -', JSON.stringify({ sites: closed }), 6);
     await apply(gateway, closed, '--set s --prune --dry-run');

@@ -42,7 +42,7 @@ test('one line is a domain, a service, a route and the settings for HTTPS, howev
             proxy: { tls: { port: 443 }, redirect_https: [name] },
             domains: [{ name, patterns: [name], acme: true }],
             services: [{ name, urls: ['http://localhost:3000'] }],
-            routes: [{ name, hosts: [name], paths: ['/**'], methods: ['*'], service: name, preserveHost: true, redirectHttps: true }],
+            routes: [{ name, hosts: [name], paths: ['/**'], methods: ['*'], service: name, preserveHost: true, redirectHttps: true, tags: [`from-site:${name}`] }],
         }, text);
     }
 });
@@ -84,7 +84,7 @@ test('a path inherits route fields, policies and modules, but not the fields of 
     } } });
     assert.deepEqual(routes[0], {
         name: 'a.example_other', hosts: ['a.example'], paths: ['/other/**'], methods: ['*'], service: 'a.example_other', preserveHost: true, redirectHttps: true,
-        modules: ['a.example', 'a.example_other'], maxRequestBody: 7, policies: { access, compress: false },
+        modules: ['a.example', 'a.example_other'], maxRequestBody: 7, policies: { access, compress: false }, tags: ['from-site:a.example'],
     });
     assert.deepEqual(services, [
         { name: 'a.example', urls: ['http://one:1'], tlsSkipVerify: true },

@@ -149,9 +149,9 @@ test('a request that misses the conditions of a guarded path', async () => {
     }
 });
 
-test('apply and diff name a deleted path that stays', () => withGateway({ workers: 1 }, async (gateway) => {
+test('apply and diff name a route of the host that stays', () => withGateway({ workers: 1 }, async (gateway) => {
     const send = async (text, ...args) => (await run(`set: web\n${text}`, '--admin', gateway.adminUrl, ...args, '-f', 'dgate.yaml')).output;
-    assert.doesNotMatch(await send(`${SITE}    /admin/debug: { policies: { access: false } }\n  http://other.test: localhost:1\n`, 'apply'), /still serves/);
+    assert.doesNotMatch(await send(`${SITE}  http://other.test: localhost:1\nroutes: [{ name: debug, hosts: [app.test], paths: [/admin/debug], service: app.test }]\n`, 'apply'), /still serves/);
     for (const command of ['diff', 'apply']) assert.deepEqual((await send(SITE, command)).match(/still serves [^;]*/g), ['still serves /admin/debug of the site app.test']);
     assert.doesNotMatch(await send(SITE, 'apply', '--prune'), /still serves/);
 }));

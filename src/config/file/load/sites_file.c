@@ -41,6 +41,8 @@ struct sites sites_file_expand(json_t *tree, const char *path, struct report *r)
         report_problem(r, "sites", "cannot find the directory of the file");
     s.given = json_incref(fields_member(tree, "sites"));
     const bool has_dirs = fields_member(fields_member(tree, "proxy"), "static_dirs") != NULL;
+    if (r->is_applied)
+        sites_add_late_tags(tree, &s);
     sites_merge(tree, &s);
     r->origins = s.origins;
     file_canaries_expand(tree, real != NULL ? real : dir, s.origins);
@@ -80,6 +82,7 @@ json_t *sites_file_finish_packed(struct sites *s, struct report *r)
             s->lines = json_object();
         origins_pack(s->lines, s->origins, r->file, line_of, r);
         (void)json_object_clear(s->origins);
+        json_put_shared(s->lines, SITES_LATE_TAGS, s->late_tags);
     }
     return sites_file_finish(s, r);
 }

@@ -72,11 +72,10 @@ static void add_key(json_t *keys, const char *ns, struct str host, const char *t
     json_push(keys, json_sprintf("%s\n%.*s\n%s %.*s", ns, STR_ARG(host), type, STR_ARG(name)));
 }
 
-json_t *site_members_keys(const json_t *route, const char *ns, bool with_addresses)
+json_t *site_members_keys(const json_t *route, const char *ns, const char *tag, bool with_addresses)
 {
     const json_t *hosts = fields_member(route, "hosts");
     const struct str site = site_members_site_of(route);
-    const char *tag = site_members_tag_of(route);
     const json_t *listener = json_array_get(fields_member(route, "listeners"), 0);
     json_t *keys = json_array();
     for (size_t i = 0; i == 0 || i < json_array_size(hosts); i++) {
@@ -93,7 +92,8 @@ json_t *site_members_keys(const json_t *route, const char *ns, bool with_address
     return keys;
 }
 
-void site_members_tag(struct site_output *out, size_t first, const char *name, const char *address)
+void site_members_tag(struct site_output *out, size_t first, const char *name, const char *address,
+                      bool is_late)
 {
     char tag[SITE_ADDRESS_NAME_SIZE];
     const json_t *routes = json_object_get(out->document, "routes");
@@ -101,7 +101,15 @@ void site_members_tag(struct site_output *out, size_t first, const char *name, c
                                               : json_sprintf(SITE_MEMBERS_TAG "%s-%08x", address,
                                                              (unsigned)str_hash(str_of(name)));
     site_address_name(json_string_value(full), 0, tag);
-    for (size_t i = first; i < json_array_size(routes); i++)
-        site_output_tag(json_array_get(routes, i), tag);
+    const size_t own = json_array_size(site_output_member(out->file, "routes", NULL));
+    for (size_t i = first; i < json_array_size(routes); i++) {
+        if (!is_late) {
+            site_output_tag(json_array_get(routes, i), tag);
+            continue;
+        }
+        while (json_array_size(out->late_tags) < own + i)
+            json_push(out->late_tags, json_null());
+        json_push(out->late_tags, json_string(tag));
+    }
     json_decref(full);
 }

@@ -686,8 +686,8 @@ bool site_routes_expand(struct site_output *out, const struct site_routes_site *
     }
     site_notes_add(&s.tree);
     site_fallback_tag(&s.tree);
-    if (s.tree.has_direct || !site->has_one_host)
-        site_members_tag(out, first_route, s.name, site->name);
+    site_members_tag(out, first_route, s.name, site->name,
+                     site->has_one_host && !s.tree.has_direct);
     json_decref(s.urls);
     site_tree_finish(&s.tree);
     return s.has_exception;

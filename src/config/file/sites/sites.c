@@ -358,8 +358,9 @@ struct sites sites_expand(json_t *file, const char *dir, sites_substitute_fn sub
     const size_t problems = r->problems.n;
     struct expansion x = {
         .out = {file, dir, r, .document = json_object(), .origins = json_object(),
-                .notes = json_object(), .modules = json_object(), .elements = json_object(),
-                .catch_alls = json_object(), .plain_hosts = json_object()},
+                .notes = json_object(), .late_tags = json_array(), .modules = json_object(),
+                .elements = json_object(), .catch_alls = json_object(),
+                .plain_hosts = json_object()},
         .claims = json_object(),
         .addresses = json_array(),
         .listeners = {&x.out, json_object()},
@@ -386,7 +387,8 @@ struct sites sites_expand(json_t *file, const char *dir, sites_substitute_fn sub
     return (struct sites){.document = x.out.document,
                           .origins = x.out.origins,
                           .addresses = x.addresses,
-                          .notes = x.out.notes};
+                          .notes = x.out.notes,
+                          .late_tags = x.out.late_tags};
 }
 
 void sites_finish(struct sites *s)
@@ -396,8 +398,19 @@ void sites_finish(struct sites *s)
     json_decref(s->origins);
     json_decref(s->lines);
     json_decref(s->notes);
+    json_decref(s->late_tags);
     json_decref(s->addresses);
     *s = (struct sites){0};
+}
+
+void sites_add_late_tags(json_t *file, const struct sites *s)
+{
+    size_t index = json_array_size(site_output_member(file, "routes", NULL));
+    json_each (route, json_object_get(s->document, "routes")) {
+        const char *tag = json_string_value(json_array_get(s->late_tags, index++));
+        if (tag != NULL)
+            site_output_tag(route, tag);
+    }
 }
 
 /* Values are copied before they change, because YAML aliases share them. A value of the wrong type

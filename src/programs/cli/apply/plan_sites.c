@@ -19,9 +19,12 @@ struct job {
     struct plan_sites *p;
     json_t *routes;      /* by name_key(): those of the files */
     json_t *collections; /* likewise, and those to delete */
-    json_t *sites;      /* by site_members_keys() of the files' sites: whether the site has a tag */
-    json_t *namespaces; /* of those sites; a set */
-    json_t *stored;     /* the routes of one namespace that may belong to them */
+    json_t *sites;       /* by site_members_keys() of the files' sites: the site's tag */
+    json_t *namespaces;  /* of those sites; a set */
+    json_t *stored;      /* the routes of one namespace that may belong to them */
+    json_t *replaced;    /* by the tags of its replaced sites: the tag of the site that follows */
+    json_t *untagged;    /* by the tags of the files' sites: true if it is stored without tags */
+    json_t *losses;      /* what those would lose without the option for it; a list of texts */
 };
 
 static const char *namespace_of(const struct plan_sites *p, json_t *route)
@@ -55,28 +58,28 @@ static const char *tag_key(const struct plan_sites *p, json_t *route, char out[K
 
 /* --- finding the stored sites --- */
 
-/* Returns the value in j->sites for the route's site, or NULL. */
-static const json_t *find_site(const struct job *j, json_t *route, bool with_addresses)
+static json_t *keys_of(const struct job *j, json_t *route, bool with_addresses)
 {
-    json_t *keys = site_members_keys(route, namespace_of(j->p, route), with_addresses);
-    const json_t *found = NULL;
-    for (size_t i = 0; i < json_array_size(keys) && !json_is_true(found); i++) {
-        const json_t *site = json_object_get(j->sites, json_string_value(json_array_get(keys, i)));
-        found = site != NULL ? site : found;
-    }
+    return site_members_keys(route, namespace_of(j->p, route), site_members_tag_of(route),
+                             with_addresses);
+}
+
+/* Returns the tag of the files' site that the route belongs to, or NULL. */
+static const char *find_site(const struct job *j, json_t *route, bool with_addresses)
+{
+    json_t *keys = keys_of(j, route, with_addresses);
+    const char *found = NULL;
+    for (size_t i = 0; i < json_array_size(keys) && found == NULL; i++)
+        found = json_get_string(j->sites, json_string_value(json_array_get(keys, i)));
     json_decref(keys);
     return found;
 }
 
 static void note_site(const struct job *j, json_t *route)
 {
-    json_t *keys = site_members_keys(route, namespace_of(j->p, route), true);
-    const bool has_tag = site_members_tag_of(route) != NULL;
-    json_each (item, keys) {
-        const char *key = json_string_value(item);
-        if (has_tag || json_object_get(j->sites, key) == NULL)
-            json_put_bool(j->sites, key, has_tag);
-    }
+    json_t *keys = keys_of(j, route, true);
+    json_each (item, keys)
+        json_put_string(j->sites, json_string_value(item), site_members_tag_of(route));
     json_put_bool(j->namespaces, namespace_of(j->p, route), true);
     json_decref(keys);
 }
@@ -90,7 +93,7 @@ static void read_input(const struct job *j)
     {
         json_put_shared(j->routes, name_key(j->p, each, key), each);
         (void)snprintf(key, sizeof(key), "routes[%zu]", i);
-        if (json_object_get(j->p->origins, key) == NULL)
+        if (json_object_get(j->p->origins, key) == NULL || site_members_tag_of(each) == NULL)
             continue;
         note_site(j, each);
         if (site_members_is_guarded(each))
@@ -130,7 +133,7 @@ static enum exit_status read_page(const struct job *j, struct client *c, const c
     return status;
 }
 
-/* Returns true if a site without a tag gave the route its name. */
+/* Returns true if a site gave the route its name. */
 static bool has_generated_name(const struct job *j, json_t *route)
 {
     char name[SITE_ADDRESS_NAME_SIZE] = "";
@@ -170,18 +173,36 @@ static void delete_credentials(const struct job *j, json_t *stored)
 }
 
 /* apply keeps some fields if a route omits them, so a deleted line would stay in effect. */
-static void clear_omitted(json_t *listed, const json_t *stored)
+static void clear_omitted(const struct job *j, json_t *listed, json_t *stored, bool is_untagged)
 {
+    char key[KEY_SIZE];
     const struct fields_table table = fields_of(MODEL_ROUTE);
     for (const struct fields_field *f = table.v; f < table.v + table.n; f++) {
-        if (json_object_get(stored, f->name) == NULL ||
-            fields_key_in(MODEL_ROUTE, listed, f) != NULL)
+        const json_t *value = json_object_get(stored, f->name);
+        if (value == NULL || fields_key_in(MODEL_ROUTE, listed, f) != NULL ||
+            (f->type != FIELDS_POLICIES && (f->flags & FIELDS_KEEP_IF_OMITTED) == 0))
             continue;
-        if (f->type == FIELDS_POLICIES)
-            json_put(listed, f->name, json_object());
-        else if ((f->flags & FIELDS_KEEP_IF_OMITTED) != 0)
-            json_put(listed, f->name, fields_reset_value(f));
+        json_t *reset = f->type == FIELDS_POLICIES ? json_object() : fields_reset_value(f);
+        if (is_untagged && !json_equal(value, reset) && !json_get_bool(j->p->body, "exact")) {
+            json_push(j->losses, json_sprintf("route %s has %s, which the files lack: add that to "
+                                              "them, or remove it with --exact",
+                                              name_key(j->p, stored, key), f->name));
+        }
+        json_put(listed, f->name, reset);
     }
+}
+
+static void delete_route(const struct job *j, json_t *stored, bool is_untagged)
+{
+    char key[KEY_SIZE];
+    if (is_untagged && !json_get_bool(j->p->body, "prune")) {
+        json_push(j->losses,
+                  json_sprintf("route %s serves %.*s of the site %.*s, which the files lack: add "
+                               "that path to them, or delete it with --set NAME --prune",
+                               name_key(j->p, stored, key), STR_ARG(first_of(stored, "paths")),
+                               STR_ARG(address_of(stored))));
+    }
+    add_deletion(j->p->body, "route", namespace_of(j->p, stored), json_object_get(stored, "name"));
 }
 
 static bool guards_same_requests(json_t *stored, json_t *listed)
@@ -191,19 +212,41 @@ static bool guards_same_requests(json_t *stored, json_t *listed)
            json_equal(fields_member(stored, "hosts"), fields_member(listed, "hosts"));
 }
 
-/* replaced is the set of the tags of the replaced sites. */
-static void close_route(const struct job *j, json_t *stored, const json_t *replaced)
+/* Returns the tag of the files' site that replaces a stored route, or NULL. listed may be NULL. */
+static const char *successor_of(const struct job *j, json_t *stored, json_t *listed)
+{
+    const char *tag = site_members_tag_of(stored);
+    if (tag != NULL)
+        return json_get_string(j->replaced, tag);
+    return site_members_tag_of(listed) != NULL || has_generated_name(j, stored)
+               ? find_site(j, stored, true)
+               : NULL;
+}
+
+/* One listed route with a tag shows that the site has been applied as a whole. */
+static void note_stored(const struct job *j, json_t *stored)
 {
     char key[KEY_SIZE];
     json_t *listed = json_object_get(j->routes, name_key(j->p, stored, key));
     const char *tag = site_members_tag_of(stored);
-    const bool is_replaced =
-        tag != NULL ? json_object_get(replaced, tag) != NULL
-                    : json_is_true(find_site(j, stored, true)) &&
-                          (site_members_tag_of(listed) != NULL || has_generated_name(j, stored));
+    const char *site = tag != NULL ? find_site(j, stored, true) : successor_of(j, stored, listed);
+    if (site == NULL)
+        return;
+    if (tag != NULL)
+        json_put_string(j->replaced, tag, site);
+    if (tag != NULL ? listed != NULL : json_object_get(j->untagged, site) == NULL)
+        json_put_bool(j->untagged, site, tag == NULL);
+}
+
+static void close_route(const struct job *j, json_t *stored)
+{
+    char key[KEY_SIZE];
+    json_t *listed = json_object_get(j->routes, name_key(j->p, stored, key));
+    const char *tag = site_members_tag_of(stored);
+    const char *site = successor_of(j, stored, listed);
     if (guards_same_requests(stored, listed))
         (void)json_object_del(j->p->new_guards, key);
-    if (!is_replaced) {
+    if (site == NULL) {
         if (listed == NULL)
             json_put_shared(tag == NULL ? j->p->strays : j->p->others, key, stored);
         else if (tag != NULL && find_site(j, listed, true) != NULL)
@@ -211,31 +254,38 @@ static void close_route(const struct job *j, json_t *stored, const json_t *repla
         return;
     }
     delete_credentials(j, stored);
-    if (listed != NULL) {
-        clear_omitted(listed, stored);
-    } else {
-        add_deletion(j->p->body, "route", namespace_of(j->p, stored),
-                     json_object_get(stored, "name"));
-    }
+    if (listed != NULL)
+        clear_omitted(j, listed, stored, json_get_bool(j->untagged, site));
+    else
+        delete_route(j, stored, json_get_bool(j->untagged, site));
 }
 
 static enum exit_status close_namespace(const struct job *j, struct client *c, const char *ns)
 {
     enum exit_status status = EXIT_STATUS_OK;
-    json_t *replaced = json_object();
     (void)json_array_clear(j->stored);
+    (void)json_object_clear(j->replaced);
+    (void)json_object_clear(j->untagged);
     for (size_t offset = 0, n = 1; n > 0 && status == EXIT_STATUS_OK; offset += n)
         status = read_page(j, c, ns, offset, &n);
-    for (size_t i = 0; i < json_array_size(j->stored); i++) {
-        json_t *route = json_array_get(j->stored, i);
-        const char *tag = site_members_tag_of(route);
-        if (tag != NULL && find_site(j, route, true) != NULL)
-            json_put_bool(replaced, tag, true);
-    }
-    for (size_t i = 0; i < json_array_size(j->stored); i++)
-        close_route(j, json_array_get(j->stored, i), replaced);
-    json_decref(replaced);
+    json_each (route, j->stored)
+        note_stored(j, route);
+    json_each (route, j->stored)
+        close_route(j, route);
     return status;
+}
+
+static enum exit_status report_losses(const json_t *losses)
+{
+    const size_t n = json_array_size(losses);
+    for (size_t i = 0; i < n && i < SHOWN_MAX; i++)
+        diag_error("%s", json_string_value(json_array_get(losses, i)));
+    if (n > SHOWN_MAX)
+        diag_error("the files lack %zu more paths and settings", n - SHOWN_MAX);
+    if (n > 0)
+        diag_hint("nothing was changed; apply replaces a site as a whole, and the stored site has "
+                  "no tag, so other files may have added to it");
+    return n > 0 ? EXIT_STATUS_FAILED : EXIT_STATUS_OK;
 }
 
 enum exit_status plan_sites_close(struct client *c, struct plan_sites *p)
@@ -248,6 +298,9 @@ enum exit_status plan_sites_close(struct client *c, struct plan_sites *p)
         .sites = json_object(),
         .namespaces = json_object(),
         .stored = json_array(),
+        .replaced = json_object(),
+        .untagged = json_object(),
+        .losses = json_array(),
     };
     p->strays = json_object();
     p->new_guards = json_object();
@@ -257,11 +310,16 @@ enum exit_status plan_sites_close(struct client *c, struct plan_sites *p)
     for (void *it = json_object_iter(j.namespaces); it != NULL && status == EXIT_STATUS_OK;
          it = json_object_iter_next(j.namespaces, it))
         status = close_namespace(&j, c, json_object_iter_key(it));
+    if (status == EXIT_STATUS_OK)
+        status = report_losses(j.losses);
     json_decref(j.routes);
     json_decref(j.collections);
     json_decref(j.sites);
     json_decref(j.namespaces);
     json_decref(j.stored);
+    json_decref(j.replaced);
+    json_decref(j.untagged);
+    json_decref(j.losses);
     return status;
 }
 
@@ -293,7 +351,7 @@ static bool takes_paths(json_t *stray, json_t *guarded)
     return takes;
 }
 
-/* A path with its own name, in a site without a tag, looks like a route that was added by hand. */
+/* Without a tag, a path with its own name looks like a route that was added by hand. */
 static bool may_be_removed_path(json_t *stray)
 {
     return json_array_size(fields_member(stray, "hosts")) == 1 &&

@@ -1,5 +1,6 @@
-/* Site replacement: an applied site replaces each stored site with which it shares an address, if
- * either has a tag (config/file/sites/site_members.h). Other leftovers need --prune. */
+/* Site replacement: an applied site replaces each stored site with which it shares an address
+ * (config/file/sites/site_members.h). A stored site without tags may be the sum of several files, so
+ * it loses paths only with --prune, and settings only with --exact. */
 #ifndef PROGRAMS_CLI_APPLY_PLAN_SITES_H
 #define PROGRAMS_CLI_APPLY_PLAN_SITES_H
 
@@ -20,7 +21,7 @@ struct plan_sites {
 void plan_sites_finish(struct plan_sites *p);
 
 /* Makes the body remove the routes, fields and credentials that only the replaced sites have.
- * Reports an error if it cannot find them. */
+ * Reports an error if it cannot find them, or if they need an option that the body lacks. */
 enum exit_status plan_sites_close(struct client *c, struct plan_sites *p);
 
 /* Drops the strays that the plan deletes. Reports an error and returns false if another one would
