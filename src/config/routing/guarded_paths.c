@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "config/routing/path_pattern.h"
 #include "config/routing/path_readings.h"
 #include "core/base/mem.h"
 
@@ -44,7 +45,7 @@ void guarded_paths_count(struct guarded_paths **g, struct str pattern, int chang
         *g = mem_alloc(sizeof(**g));
     if (starts_literally(pattern))
         (*g)->by_segment[bucket_of(pattern)] += change;
-    else if (!str_eq(pattern, STR("/**"))) /* every other route is an exception to a catch-all */
+    else if (!path_pattern_text_is_all(pattern)) /* every other route is an exception to it */
         (*g)->variable += change;
     (*g)->total += change;
     if ((*g)->total == 0) {

@@ -498,6 +498,16 @@ bool path_pattern_is_regex(const struct path_pattern *p)
     return text_of(p)[0] == '~';
 }
 
+bool path_pattern_text_is_all(struct str text)
+{
+    return str_eq(text, STR(PATH_PATTERN_ALL));
+}
+
+bool path_pattern_text_is_subtree(struct str text)
+{
+    return str_ends(text, STR(PATH_PATTERN_ALL));
+}
+
 bool path_pattern_is_prefix(const struct path_pattern *p)
 {
     const enum path_pattern_kind last = p->v[p->n - 1].kind;

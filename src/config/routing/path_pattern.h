@@ -12,6 +12,14 @@ struct regexp;
 
 enum { PATH_PATTERN_TEXT_MAX = 1024, PATH_PATTERN_CAPTURES_MAX = 32 };
 
+/* The text of the pattern that matches every path. */
+#define PATH_PATTERN_ALL "/**"
+
+bool path_pattern_text_is_all(struct str text);
+
+/* Returns true if text ends with the wildcard for a path and all below it. PATH_PATTERN_ALL does. */
+bool path_pattern_text_is_subtree(struct str text);
+
 /* Compiles a pattern. The result is reference-counted. Errors include the byte offset. */
 enum err_code path_pattern_create(struct str text, struct path_pattern **ret, struct err *e)
     __attribute__((warn_unused_result));

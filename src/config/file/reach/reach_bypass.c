@@ -341,7 +341,7 @@ static bool lacks_guard(struct reach_bypass *b)
     const struct reach_map_route *guarded = b->guarded.request.route;
     if (!b->open.target->is_page)
         return reach_bypass_lacks(&b->guarded.request, &b->open.request, false, &b->lack);
-    if (!guarded->serves || model_strings_has(&guarded->settings.route->paths, "/**"))
+    if (!guarded->serves || model_strings_has(&guarded->settings.route->paths, PATH_PATTERN_ALL))
         return false;
     struct reach_map_route route = *b->open.request.route;
     struct model_route model = *route.settings.route;

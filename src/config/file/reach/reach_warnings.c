@@ -102,7 +102,7 @@ static void note_subtree(const struct job *j, const struct reach_map_route *r)
 {
     char key[TEXT_SIZE];
     const struct str text = str_of(pattern_of(r));
-    if (r->note == NULL || !str_ends(text, STR("/**")) || str_eq(text, STR("/**")) ||
+    if (r->note == NULL || !path_pattern_text_is_subtree(text) || path_pattern_text_is_all(text) ||
         str_contains(text, STR("/.")) || (r->serves && !restrictions_any(r->settings)))
         return;
     for (size_t i = 0; i < r->targets.n; i++) {
@@ -120,7 +120,7 @@ static bool is_public_part(const struct job *j, const struct reach_bypass *b)
     const json_t *index =
         json_object_get(j->subtrees, site_key(b->open.request.route, b->open.target, key));
     if (index == NULL || b->lack.is_disabled ||
-        strcmp(pattern_of(b->guarded.request.route), "/**") != 0 ||
+        !path_pattern_text_is_all(str_of(pattern_of(b->guarded.request.route))) ||
         !str_eq(b->guarded.target->mapping.base, b->open.target->mapping.base) ||
         b->guarded.target->mapping.rewrite != NULL)
         return false;
@@ -150,11 +150,12 @@ static const char *fix_of(const struct reach_bypass *b, char out[TEXT_SIZE])
     const struct str path = str_of(b->open.request.path);
     const struct str direct = str_of(b->guarded.request.path);
     const struct str start = str_slice(path, 0, str_ends(path, direct) ? path.len - direct.len : 0);
-    const bool is_all = str_eq(wanted, STR("/**")) || str_eq(wanted, own);
+    const bool is_all = path_pattern_text_is_all(wanted) || str_eq(wanted, own);
     if (b->open.request.route->is_tcp)
         return "name its clients in policies.access.allow";
     if (b->open.request.route->note != NULL && !is_all && str_ends(path, direct) &&
-        str_eq(own, STR("/**")) == (start.len == 0) && (start.len == 0 || wanted.p[0] == '/')) {
+        path_pattern_text_is_all(own) == (start.len == 0) &&
+        (start.len == 0 || wanted.p[0] == '/')) {
         (void)snprintf(out, TEXT_SIZE, "add %.*s%s: {respond: 404} to this site", STR_ARG(start),
                        wanted.p);
     } else if (b->lack.is_disabled && start.len > 0) {
@@ -228,7 +229,7 @@ static void check_below(const struct job *j, const struct reach_map_route *r)
     /* A path that sets this guard for the subtree shows that the author tells the two apart. */
     const bool is_deliberate =
         lack.is_disabled ? str_starts(str_of(pattern_of(below.route)), stem)
-                         : strcmp(pattern_of(below.route), "/**") != 0 &&
+                         : !path_pattern_text_is_all(str_of(pattern_of(below.route))) &&
                                guard_settings_section(below.route->settings, lack.setting) != NULL;
     for (size_t i = 0; !is_deliberate && i < r->targets.n; i++) {
         if (reach_map_same_target(below.route, &r->targets.v[i]) == NULL ||

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "config/model/routes/route_match.h"
+#include "config/routing/path_pattern.h"
 
 enum {
     HTTP_PORT = 80,
@@ -129,8 +130,9 @@ void site_address_path_name(const char *site, struct str pattern, struct str var
                             char out[SITE_ADDRESS_NAME_SIZE])
 {
     char name[LONG_NAME_SIZE];
-    const bool is_prefix = str_starts(pattern, STR("/")) && str_ends(pattern, STR("/**"));
-    const struct str text = str_slice(pattern, 0, pattern.len - (is_prefix ? STR("/**").len : 0));
+    const bool is_prefix = str_starts(pattern, STR("/")) && path_pattern_text_is_subtree(pattern);
+    const struct str text =
+        str_slice(pattern, 0, pattern.len - (is_prefix ? strlen(PATH_PATTERN_ALL) : 0));
     bool is_plain = is_prefix && variant.len == 0; /* the name determines the pattern */
     bool in_word = false;
     size_t n = strlen(site);

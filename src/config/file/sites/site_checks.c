@@ -4,6 +4,7 @@
 
 #include "config/file/sites/site_inherit.h"
 #include "config/model/policies/restrictions.h"
+#include "config/routing/path_pattern.h"
 #include "core/base/container.h"
 #include "core/codec/json/json_access.h"
 
@@ -95,7 +96,7 @@ static void check_rewrite(const struct site_tree *t, const struct site_tree_path
         return;
     for (size_t level = p->above.n + 1; level-- > 0;) {
         const struct site_block *b = site_tree_level(t, p, level);
-        const char *pattern = level > 0 ? p->above.v[level - 1]->text : "/**";
+        const char *pattern = level > 0 ? p->above.v[level - 1]->text : PATH_PATTERN_ALL;
         if (level > 0 && site_block_has_target(b))
             return;
         if (json_is_object(site_block_value(b, "rewrite")) &&

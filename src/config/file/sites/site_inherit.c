@@ -3,6 +3,7 @@
 #include "config/file/sites/site_headers.h"
 #include "config/file/sites/site_short.h"
 #include "config/model/fields/fields.h"
+#include "config/routing/path_pattern.h"
 #include "core/base/container.h"
 #include "core/codec/json/json_access.h"
 
@@ -85,7 +86,7 @@ static bool reaches_path(const struct site_inherit_route *r, size_t level,
 {
     const size_t levels = site_tree_levels(r->path);
     if (str_eq(s->name, STR("rewrite")) && !json_is_false(s->value)) {
-        return strcmp(r->path->text, level == 0           ? "/**"
+        return strcmp(r->path->text, level == 0           ? PATH_PATTERN_ALL
                                      : level + 1 < levels ? r->path->above.v[level - 1]->text
                                                           : r->path->text) == 0;
     }

@@ -1,6 +1,7 @@
 #include "config/file/sites/site_notes.h"
 
 #include "config/file/sites/site_inherit.h"
+#include "config/routing/path_pattern.h"
 #include "core/codec/json/json_access.h"
 
 static void add_rivals(json_t *names, const struct site_tree_list *paths)
@@ -59,7 +60,8 @@ void site_notes_add(const struct site_tree *t)
         if (p->route == NULL)
             continue;
         const bool has_target = site_block_has_target(b);
-        const bool is_all = strcmp(p->text, "/**") == 0 && !site_tree_has_conditions(p);
+        const bool is_all =
+            path_pattern_text_is_all(str_of(p->text)) && !site_tree_has_conditions(p);
         json_t *rivals = site_inherit_has_responder(b) || has_modules(b) || only_selects(b)
                              ? NULL
                              : json_array();

@@ -28,11 +28,10 @@
 #include "config/model/policies/policies.h"
 #include "config/model/routes/backends.h"
 #include "config/model/routes/fallback_route.h"
+#include "config/routing/path_pattern.h"
 #include "core/base/container.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
-
-#define ALL_PATHS "/**"
 
 struct site {
     struct site_output *out;
@@ -373,7 +372,7 @@ static bool is_mounted(const struct route *r, json_t *policies)
     const struct str pattern = str_of(r->pattern);
     return has(r->own, "folder") && !site_block_has_upstream(r->own) &&
            !site_block_names_service(r->own) && str_starts(pattern, STR("/")) &&
-           str_ends(pattern, STR("*")) && !str_eq(pattern, STR(ALL_PATHS)) &&
+           str_ends(pattern, STR("*")) && !path_pattern_text_is_all(pattern) &&
            !has_either(r, "stripPath") && !has_either(r, "rawPath") &&
            !json_is_object(site_output_member(policies, "rewrite", NULL));
 }
@@ -542,7 +541,7 @@ static void add_not_found(struct site *s, const struct site_tree_path *rest)
     static const char *const fields[] = {
         "methods", "listeners", "redirectHttps", "redirectHttpsStatus", "tags", NULL};
     static const char *const kept[] = {"access", "cors", "headers", "errorPages"};
-    struct route r = {.site = s, .path = rest, .own = &rest->block, .pattern = ALL_PATHS};
+    struct route r = {.site = s, .path = rest, .own = &rest->block, .pattern = PATH_PATTERN_ALL};
     json_t *all = json_object();
     json_t *policies = json_pack("{s:{s:i}}", "respond", "status", 404);
     memcpy(r.name, s->name, sizeof(r.name));
@@ -598,7 +597,8 @@ static void add_block(struct site *s, const char *pattern, json_t *value, json_t
     check_secrets(s, own);
     s->forwards |= reaches_upstream(own);
     guard_spellings(s, own, has_direct);
-    s->has_all_paths = s->has_all_paths || (variant == NULL && strcmp(pattern, ALL_PATHS) == 0);
+    s->has_all_paths =
+        s->has_all_paths || (variant == NULL && path_pattern_text_is_all(str_of(pattern)));
     free(variant);
     json_decref(place);
 }
@@ -638,7 +638,7 @@ static void add_routes(struct site *s)
         site_checks_path(&s->tree, s->tree.v[i], s->has_own_route);
         add_route(s, s->tree.v[i]);
     }
-    struct site_tree_path *rest = site_tree_add(&s->tree, ALL_PATHS);
+    struct site_tree_path *rest = site_tree_add(&s->tree, PATH_PATTERN_ALL);
     rest->block.place = mem_strdup(b->place);
     memcpy(rest->name, s->name, sizeof(rest->name));
     if (!s->has_all_paths && (responds(b) || (!has_paths && has(b, "policies"))))
@@ -664,7 +664,7 @@ bool site_routes_expand(struct site_output *out, const struct site_routes_site *
     s.reader = (struct site_direct_reader){out, s.ns, s.name};
     s.tree =
         (struct site_tree){out, b, .has_direct = site_direct_read(&s.reader, site->block, s.name)};
-    s.has_own_route = responds(b) && json_object_get(site->value, ALL_PATHS) == NULL;
+    s.has_own_route = responds(b) && json_object_get(site->value, PATH_PATTERN_ALL) == NULL;
     check_one_target(&s, b);
     check_policies(&s, b);
     check_secrets(&s, b);

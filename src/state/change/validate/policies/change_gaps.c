@@ -9,6 +9,7 @@
 #include "config/model/policies/guard_settings.h"
 #include "config/model/roles.h"
 #include "config/routing/path_ambiguity.h"
+#include "config/routing/path_pattern.h"
 #include "core/codec/json/json_access.h"
 #include "state/change/gaps/gap_claims.h"
 #include "state/change/gaps/gap_target.h"
@@ -84,7 +85,8 @@ static bool restores_guard(const struct change_part *part)
     const struct model_route *r = &part->resource->route;
     const struct guard_settings restored = {.route = r};
     if (!model_listener_is_site_route(r) || r->guards != NULL ||
-        model_strings_has(&r->paths, "/**") || model_strings_has(&r->tags, "accept:guard_spelling"))
+        model_strings_has(&r->paths, PATH_PATTERN_ALL) ||
+        model_strings_has(&r->tags, "accept:guard_spelling"))
         return false;
     if (part->before == NULL)
         return guard_settings_any(restored);
