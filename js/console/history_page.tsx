@@ -9,6 +9,7 @@ import { keyOf, reload } from './lists.js';
 import { ConfirmDialog, ErrorBox, notify } from './components.js';
 import { ago, clock, decode } from './format.js';
 import { jsonText } from './json.js';
+import { memberOf, useSchema, withAliases } from './schema.js';
 import { deletedRoutes, displayName } from './sites.js';
 import { queryOf } from './use_api.js';
 
@@ -50,7 +51,12 @@ export function diffLines(before: string, after: string): { sign: '-' | '+'; tex
     return all;
 }
 
-function Differences({ fields }: { fields: Difference[] }) {
+function Differences({ kind, fields: stored }: { kind: string; fields: Difference[] }) {
+    const schema = useSchema(kind);
+    const fields = stored.map(f => {
+        const s = memberOf(schema, f.path);
+        return { ...f, path: s?.alias ?? f.path, before: withAliases(f.before, s), after: withAliases(f.after, s) };
+    });
     return (
         <dl class="differences">
             {fields.map(f => (
@@ -76,7 +82,7 @@ function ChangeItem({ change }: { change: Change }) {
     return (
         <li>
             {ACTION_LABELS[change.action]} {change.resource} {link}{!kind?.global && namespace !== '' && namespace !== 'default' && <span class="faint"> in {namespace}</span>}
-            {change.action === 'update' && change.fields && change.fields.length > 0 && <Differences fields={change.fields} />}
+            {change.action === 'update' && change.fields && change.fields.length > 0 && <Differences kind={change.resource} fields={change.fields} />}
         </li>
     );
 }

@@ -9,7 +9,7 @@ import { nameOf } from './kinds.js';
 import { reload, resources } from './lists.js';
 import { choicesOf, hasRateLimit, needsCredentials, RATE_FIELDS, RATE_LIMIT, rateSummaryOf, summaryOf, titleOf } from './policies.js';
 import { PolicyPicker } from './policy_picker.js';
-import { isMap, listSchemaOf, sectionOf, type Schema } from './schema.js';
+import { isMap, listSchemaOf, sectionOf, withAliases, type Schema } from './schema.js';
 import { FileLine, FormSource } from './source.js';
 
 interface Props extends CommonProps {
@@ -111,7 +111,7 @@ export function PolicyCards({ schema, value, set, path = '', ...common }: Props)
         const list = listSchemaOf(s); // some policies may occur several times
         const note = inherited[name] ? 'overrides the namespace' : undefined;
         const remove = action('Remove', name, () => change(name, undefined));
-        if (section && !opened.has(name)) return <Card key={name} id={name} note={note} summary={summaryOf(section)} actions={<>{edit(name)}{remove}</>} />;
+        if (section && !opened.has(name)) return <Card key={name} id={name} note={note} summary={summaryOf(withAliases(section, s))} actions={<>{edit(name)}{remove}</>} />;
         if (Array.isArray(section) && list)
             return <Card key={name} id={name} note={note} actions={remove}><EntriesField {...common} name={name} schema={list} path={`${base}.${name}`} value={section} set={v => change(name, v)} /></Card>;
         if (isMap(section))
@@ -123,7 +123,7 @@ export function PolicyCards({ schema, value, set, path = '', ...common }: Props)
                 </Card>
             );
         if (!inherited[name]) return null;
-        return <Card key={name} id={name} note="inherited" summary={summaryOf(inherited[name])} actions={<>{action('Override', name, () => add(name))}{action('Disable', name, () => change(name, false))}</>} />;
+        return <Card key={name} id={name} note="inherited" summary={summaryOf(withAliases(inherited[name], s))} actions={<>{action('Override', name, () => add(name))}{action('Disable', name, () => change(name, false))}</>} />;
     };
     const cards = Object.entries(all.properties ?? {}).map(card).filter(Boolean);
     const limits: Schema = { properties: Object.fromEntries(Object.entries(schema.properties!).filter(([name]) => RATE_FIELDS.includes(name))) };

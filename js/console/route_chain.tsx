@@ -7,6 +7,7 @@ import { nameOf, namespaceOf } from './kinds.js';
 import { linkTo } from './list_page.js';
 import { RATE_LIMIT, rateSummaryOf, summaryOf, titleOf } from './policies.js';
 import type { RequestFailure } from './route_status.js';
+import { memberOf, useSchema, withAliases } from './schema.js';
 import { displayName } from './sites.js';
 
 interface Step { type: 'policy' | 'limits' | 'module'; name: string; inherited?: boolean; config?: Fields; missing?: boolean; disabled?: boolean }
@@ -41,6 +42,7 @@ const alternatives = (all: JSX.Element[]): JSX.Element[] => all.map((e, i) => <>
 /** failure: the one that explains the route's current health. Its station is marked. */
 export function RouteChain({ route, chain, failure }: { route: Fields; chain: Chain; failure?: RequestFailure }): JSX.Element {
     const namespace = namespaceOf(route);
+    const policies = memberOf(useSchema('route'), 'policies');
     const mark = failure && (failure.status ? `${failure.status} from here` : 'fails here');
     const step = (s: Step): JSX.Element => {
         const problem = s.missing ? 'missing' : s.disabled ? 'disabled' : failure?.source === s.type && (s.type === 'limits' || failure.name === s.name) && mark;
@@ -48,7 +50,7 @@ export function RouteChain({ route, chain, failure }: { route: Fields; chain: Ch
         const isLimit = s.type === 'limits';
         const page = s.inherited ? linkTo('namespace', '', namespace) : `${linkTo('route', namespace, nameOf(route))}/policies`;
         return <Station kind="Policy" title={<a href={page}>{titleOf(isLimit ? RATE_LIMIT : s.name)}</a>} tags={[s.inherited && `inherited from ${namespace}`]} problem={problem}
-            summary={isLimit ? rateSummaryOf(s.config ?? {}) : summaryOf(s.config)} />;
+            summary={isLimit ? rateSummaryOf(s.config ?? {}) : summaryOf(withAliases(s.config, memberOf(policies, s.name)))} />;
     };
     const backend = (b: Backend): JSX.Element => {
         if (b.service === undefined) return <Station kind="Backend" title={`Status ${b.status}`} tags={[b.weight !== undefined && `weight ${b.weight}`]} />;

@@ -1,10 +1,11 @@
 // Resource schemas from the server's /openapi.json, from which the forms are generated.
+import { useEffect, useState } from 'preact/hooks';
 import { ApiError, get, type Fields, type Json } from './api.js';
 import { ExactNumber, InvalidInput } from './json.js';
 
 export interface Schema {
     type?: string;
-    /** The name for the field's label, if that differs from the stored name. */
+    /** The manual's name of the field, if that differs from the stored name. */
     alias?: string;
     description?: string;
     enum?: Json[];
@@ -66,6 +67,27 @@ export function schemaOf(kind: string): Promise<Schema> {
         foldAliases(input, schemas[type]);
         return input;
     });
+}
+
+/** Returns the schema of a kind once it is loaded. Until then, or without access to it, fields show their stored names. */
+export function useSchema(kind: string): Schema | undefined {
+    const [schema, setSchema] = useState<Schema>();
+    useEffect(() => void schemaOf(kind).then(setSchema, () => undefined), [kind]);
+    return schema;
+}
+
+/** Returns the schema of a member. Keys that the user chose have none. */
+export const memberOf = (s: Schema | undefined, name: string): Schema | undefined => {
+    const fields = s && sectionOf(s.items ?? s).properties;
+    return fields && Object.hasOwn(fields, name) ? fields[name] : undefined;
+};
+
+/** Gives the members of a value the manual's names, for display. */
+export function withAliases(value: Json | undefined, schema: Schema | undefined): Json | undefined {
+    if (schema === undefined) return value;
+    if (Array.isArray(value)) return value.map(e => withAliases(e, schema)!);
+    if (!isMap(value)) return value;
+    return Object.fromEntries(Object.entries(value).map(([name, v]) => [memberOf(schema, name)?.alias ?? name, withAliases(v, memberOf(schema, name))!]));
 }
 
 /** Converts an options schema to one for a form. What no control can show is edited as JSON. */

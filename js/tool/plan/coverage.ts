@@ -28,6 +28,14 @@ const BY_EFFECT: [RegExp, RegExp][] = [
     [/^(guards|policies\.(access|auth))$/, /40[13]/],
 ];
 
+// The manual's names by stored path, as in "module.share". Set once, from the tool's input.
+export const aliases: Record<string, string> = {};
+
+function listFields(kind: string, paths: string[]): string {
+    const show = (parts: string[]): string[] => parts.map((part, i) => aliases[i === 0 ? `${kind}.${part}` : parts.slice(0, i + 1).join(".")] ?? part);
+    return paths.map((path) => show(path.split(".")).join(".")).join(", ");
+}
+
 const nameOf = ({ namespace, name }: Fields): string => (!namespace || namespace === "default" ? name : `${namespace}/${name}`);
 
 function settingsOf({ side, route = {} }: Observation): Fields {
@@ -80,7 +88,7 @@ function* ofPairs(pairs: Pair[]): Generator<string> {
     const routes = new Map<string, Set<string>>(); // by their fields
     for (const pair of pairs) {
         const name = nameOf(pair.after.route ?? { name: "(no route)" });
-        const fields = openFields(pair).join(", ").replaceAll("policies.", "");
+        const fields = listFields("route", openFields(pair)).replaceAll("policies.", "");
         if (fields !== "") routes.set(fields, (routes.get(fields) ?? new Set<string>()).add(name));
         if (pair.random.size > 0) yield `${[...pair.random].join(", ")} of ${name}: differs with each request`;
     }
@@ -102,7 +110,7 @@ function* ofTargets(targets: Target[], pairs: Pair[], sides: Sides): Generator<s
         const hasNewRegex = onlyInOne(a?.paths, b?.paths).some(hasRegex) || (fields.includes("when") && JSON.stringify([a?.when, b?.when]).includes('"regex"'));
         const user = users.get(key);
         if (!reached.has(key) && fields.length > 0)
-            yield user === undefined ? `route ${nameOf(route)}: no request reached it` : `${a === undefined ? "settings" : fields.join(", ")} of the target of ${nameOf(user)}`;
+            yield user === undefined ? `route ${nameOf(route)}: no request reached it` : `${a === undefined ? "settings" : listFields("route", fields)} of the target of ${nameOf(user)}`;
         else if (hasNewRegex && !differing.has(key)) yield `the regular expressions of ${nameOf(route)}, beyond samples`;
     }
 }
@@ -120,7 +128,7 @@ function* ofChange(change: Change, services: Set<string>): Generator<string> {
         const isPaired = resource === "service" && services.has(keyOf(change));
         const isOpen = (path: string): boolean => (isPaired ? /^(tls(Cert|Key)|discover)/.test(path) : !/^(patterns|priority|policies)$/.test(path));
         const fields = (change.fields ?? [{ path: "fields" }]).map(({ path }) => path).filter((path) => !DESCRIPTIVE.test(path) && isOpen(path));
-        if (fields.length > 0) yield `${fields.join(", ").replace("payload", "other branches")} of ${label}`;
+        if (fields.length > 0) yield `${listFields(resource, fields).replace("payload", "other branches")} of ${label}`;
     }
 }
 

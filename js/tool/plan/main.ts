@@ -6,7 +6,7 @@ import { OfflineServer, type Start } from "../offline/server";
 import type { ToolEvent } from "../test/tool";
 import { compareBypasses } from "./bypasses";
 import { Comparison, type Pair } from "./comparison";
-import { abbreviate, hasUncomparedGuard, hasUnreachedGuard, notCompared } from "./coverage";
+import { abbreviate, aliases, hasUncomparedGuard, hasUnreachedGuard, notCompared } from "./coverage";
 import { parseRequests, UsageError, type GivenRequest } from "./given_requests";
 import { changedCredentials, changedGuardModules, changesTrust } from "./guard_changes";
 import { guardFields, type GuardFields } from "./guards";
@@ -30,6 +30,7 @@ type Input = (ApplyInput | ReloadInput) & {
     secrets: string[];
     former?: string[];
     guardFields: GuardFields;
+    aliases: Record<string, string>;
     requests: { name: string; text: string }[];
     failOn?: string;
 };
@@ -165,6 +166,7 @@ async function compareReload(input: Input & ReloadInput, requests: GivenRequest[
 
 async function compare(input: Input): Promise<Result> {
     Object.assign(guardFields, input.guardFields);
+    Object.assign(aliases, input.aliases);
     const secrets = new Secrets(input.variables, input.secrets, input.former);
     try {
         const requests = input.requests.flatMap(parseRequests);

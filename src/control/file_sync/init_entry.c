@@ -6,6 +6,7 @@
 
 #include "config/file/reload/reload_socket.h"
 #include "config/model/fields/fields.h"
+#include "config/model/operations/aliases.h"
 #include "config/model/site_credentials.h"
 #include "control/file_sync/init_attempt.h"
 #include "control/file_sync/init_files.h"
@@ -71,6 +72,7 @@ static bool check_drift(struct init_attempt *a, const struct entry *e)
             &(struct init_files_entry){e->w.key, e->fields, e->files, .resource = *e->w.resource},
             &names);
     }
+    aliases_show_list(ref.kind, &names);
     site_credentials_label(&ref, *e->w.resource, label);
     const bool differs = is_missing || names.len > 0;
     const char *why = why_drift_stays(a, e);

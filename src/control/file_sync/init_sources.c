@@ -4,6 +4,7 @@
 
 #include "config/file/load/entry_lines.h"
 #include "config/model/fields/fields.h"
+#include "config/model/operations/aliases.h"
 #include "config/model/site_credentials.h"
 #include "control/file_sync/init_files.h"
 #include "control/file_sync/init_resources.h"
@@ -196,8 +197,10 @@ static void add_places(struct buf *out, const struct config *c, const struct sou
     size_t n = 0;
     json_t *fields = restored_fields(c, found, found->kind != MODEL_SECRET ? written : NULL);
     json_each_member (name, line, fields) {
+        const struct fields_field *f = fields_find(found->kind, str_of(name), MODEL_FROM_STORE);
         if (n++ < NAMED_FIELDS_MAX)
-            add_place(out, name, c, (int)json_integer_value(line));
+            add_place(out, f != NULL ? aliases_show_field(f) : name, c,
+                      (int)json_integer_value(line));
     }
     if (n > NAMED_FIELDS_MAX)
         (void)!buf_addf(out, " and %zu more", n - NAMED_FIELDS_MAX);

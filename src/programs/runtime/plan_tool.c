@@ -10,6 +10,7 @@
 #include "config/file/json_file.h"
 #include "config/file/reach/reach_plan.h"
 #include "config/model/fields/fields.h"
+#include "config/model/operations/aliases.h"
 #include "config/model/policies/restrictions.h"
 #include "core/codec/json/json_access.h"
 #include "core/io/child.h"
@@ -188,6 +189,7 @@ int plan_tool_run(char **args)
     child_die_with_parent(getppid()); /* and the gateways follow */
     json_t *input = json_file_read(STDIN_FILENO);
     json_put(input, "guardFields", guard_fields());
+    json_put(input, "aliases", aliases_table());
     struct plan p = {input, json_array()};
     withhold_resources(&p, json_object_get(json_object_get(input, "before"), "config"));
     withhold_resources(&p, json_object_get(input, "after"));

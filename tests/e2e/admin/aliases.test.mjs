@@ -1,4 +1,4 @@
-// Standard aliases of public names: accepted on input, stored and output under the original name.
+// Standard aliases of public names: accepted on input and shown by the CLI. The store and the API have the original name.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import test, { after, before } from 'node:test';
 import Ajv2020 from 'ajv/dist/2020.js';
 import { cli } from '../lib/cli.mjs';
-import { Gateway, SERVER } from '../lib/gateway.mjs';
+import { dgate } from '../lib/dgate.mjs';
+import { Gateway, SERVER, withGateway } from '../lib/gateway.mjs';
 
 const SOURCE = 'export const requestHandler = () => new Response("x");';
 const ROUTE = { paths: ['/a'], methods: ['GET'], service: 's' };
@@ -144,6 +145,60 @@ test('apply and diff take aliases and --adopt', async () => {
     await ok('POST', 'apply', { ...body, adopt: true });
     await exits('diff -f a.json --set third', 0, /1 unchanged/);
 });
+
+test("export, expand, diffs and the history show every alias, and keep the user's own keys", () => withGateway({ workers: 1 }, async (own) => {
+    const output = async (args, input, status = 0) => {
+        const result = await cli(own.adminUrl, args, { input: input && JSON.stringify(input) });
+        assert.equal(result.status, status, result.stdout + result.stderr);
+        return result.stdout;
+    };
+    const mine = { share: 'a', min: 'b', retryTimeout: 'c', policies: 'd' };
+    const policiesOf = (i) => POLICY_ALIASES.map(([section, others, , name, ...values]) => nest(section, { ...others, [name]: values[i] }));
+    const file = (i) => ({
+        secrets: ['one', 'two'].map((name) => ({ name, data: 'x' })),
+        services: ['s', 'canary'].map((name) => ({ name, urls: [IDP], retryTimeout: `${i + 1}s`, requestTimeout: `${i + 1}s` })),
+        modules: [{ name: 'a', payloadRaw: SOURCE }, { name: 'b', payloadRaw: SOURCE }, { name: 'next', payloadRaw: SOURCE, versionOf: 'ab'[i], share: i + 1 }],
+        routes: policiesOf(i).map((policies, k) => ({ ...ROUTE, name: `r${k}`, paths: [`/${k}`], policies })),
+    });
+    const names = [...POLICY_ALIASES.map((row) => row.slice(2, 4)), ['retryDelay', 'retryTimeout'], ['attemptTimeout', 'requestTimeout']];
+    const ofModules = [['canaryOf', 'versionOf'], ['percent', 'share']];
+    const assertShown = (text, pairs = [...names, ...ofModules]) => {
+        for (const [alias, name] of pairs) {
+            assert.match(text, new RegExp(`^[-+ ]*${alias}:`, 'm'));
+            assert.doesNotMatch(text, new RegExp(`^[-+ ]*${name}:`, 'm'));
+        }
+    };
+    await output('apply -f -', file(0));
+    assertShown(await output('diff -f -', file(1), 1));
+    assertShown(await output('apply -f -', file(1)));
+    assertShown(await output('history -o table'));
+    assertShown(await output('export'));
+    const paths = Object.fromEntries(policiesOf(0).map((policies, k) => [`/${k}/**`, { policies }]));
+    const site = { upstream: IDP, retryTimeout: '1s', requestTimeout: '1s', ...paths };
+    assertShown(await output('expand -f -', { sites: { 'http://a.localhost': site } }), names);
+
+    await own.put('collection', { name: 'docs' });
+    await own.put('document', { collection: 'docs', id: 'd', data: mine });
+    const policies = { headers: { response: { set: mine } }, respond: { json: mine } };
+    await own.put('route', { name: 'mine', paths: ['/mine'], methods: ['GET'], modules: ['b'], moduleOptions: { b: mine }, policies });
+    const exported = JSON.parse(await output('export -o json'));
+    const route = exported.routes.find(({ name }) => name === 'mine');
+    assert.deepEqual([route.moduleOptions.b, route.policies.headers.response.set, route.policies.respond.json], [mine, mine, mine]);
+    assert.match(await output('diff --exact -f -', exported), /^0 to create, 0 to change, 0 to delete/);
+}));
+
+test('a reload and its dry run show aliases', () => withGateway({ workers: 1, services: [{ name: 's', urls: [IDP], retryDelay: '1s', attemptTimeout: '1s' }] }, async (own) => {
+    const reload = async (...options) => {
+        const { stdout, stderr } = await dgate(own.dir, ['reload', '-c', own.file, ...options]);
+        assert.doesNotMatch(stdout + stderr, /retryTimeout|requestTimeout/);
+        return stdout + stderr;
+    };
+    assert.match((await own.admin('PATCH', '/api/v1/service/s', { retryDelay: '2s' })).text, /a reload will restore retryDelay/);
+    assert.match(await reload(), /others changed retryDelay/);
+    writeFileSync(own.file, JSON.stringify({ ...own.config, services: [{ name: 's', urls: [IDP], retryDelay: '3s' }] }));
+    assert.match(await reload('--dry-run'), /retryDelay: 1s -> 3s[^]*Not compared: retryDelay, attemptTimeout of service s/);
+    assert.match(await reload(), /removed from service default\/s: attemptTimeout/);
+}));
 
 test('dryRun of rollback and restore changes nothing', async () => {
     const file = (await gateway.admin('GET', '/api/v1/backup')).json;

@@ -282,6 +282,18 @@ test('documents, their list and the history keep numbers as they are', { skip },
     await page.locator('ins', { hasText: '9007199254740993' }).first().waitFor({ state: 'attached' });
 });
 
+test("the history, the chain and the cards show the manual's names, and the user's own keys", { skip }, async () => {
+    const policies = (min) => ({ compress: { min }, headers: { response: { set: { min: `own${min}` } } } });
+    for (const min of [71, 72]) await api('PUT', 'route/default/names', { paths: ['/names'], methods: ['GET'], service: 'other', retryTimeout: `${min}ms`, policies: policies(min) });
+    await page.evaluate('location.hash = "#/history"');
+    for (const text of ['"minSize": 72', '"min": "own72"']) await page.locator('ins', { hasText: text }).waitFor({ state: 'attached' });
+    await page.locator('dt', { hasText: 'retryDelay' }).first().waitFor({ state: 'attached' });
+    await page.evaluate('location.hash = "#/route/default/names"');
+    for (const text of ['minSize: 72', 'min: own72']) await page.getByLabel('Chain').getByText(text).waitFor();
+    await page.evaluate('location.hash = "#/route/default/names/policies"');
+    await page.getByRole('group', { name: 'Compression' }).getByText('minSize: 72').waitFor();
+});
+
 test('the chain of a route shows numbers as they are', { skip }, async () => {
     await api('PUT', 'route/default/id', { paths: ['/id'], methods: ['GET'], policies: { respond: { json: { id: '9007199254740993n' } } } });
     await page.evaluate('location.hash = "#/route/default/id"');

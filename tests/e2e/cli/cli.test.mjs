@@ -102,7 +102,7 @@ const DGATE2 = [
     [`-o yaml service create name=s urls='["http://h/a,b"]' namespace=two retries=5 hide_dgate_headers=true request_timeout_ms=1500`, 0, /service two\/s created/],
     ['service get s -n two', 0, { urls: ['http://h/a,b'], retries: 5, hideDGateHeaders: true, requestTimeout: 1500000000 }],
     ['-o table service list --namespace two', 0,
-        'name  namespace  urls          retries  requestTimeout  hideDGateHeaders\ns     two        http://h/a,b  5        1500ms          true\n'],
+        'name  namespace  urls          retries  attemptTimeout  hideDGateHeaders\ns     two        http://h/a,b  5        1500ms          true\n'],
     ['-o table service list', 0, /^$/],
     ['-o table module list', 0, /No resources found/],
     ['collection create name=notes namespace=two visibility=private', 0, { visibility: 'private' }],

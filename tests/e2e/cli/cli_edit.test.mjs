@@ -39,7 +39,7 @@ test('patch changes only the given fields', async () => {
 
 test('edit shows the writable fields and sends only the changes', async () => {
     const shown = await edit('service edit users', 'cat');
-    assert.equal(shown.stdout, 'name: users\nurls:\n- http://h\n- http://j\nrequestTimeout: 2s\n');
+    assert.equal(shown.stdout, 'name: users\nurls:\n- http://h\n- http://j\nattemptTimeout: 2s\n');
     assert.match(shown.stderr, /nothing was changed/);
     assert.equal((await edit('service edit users', `sed -i -e s/2s/3s/ -e '$a retries: 9'`)).status, 0);
     const { retries, requestTimeout, urls } = await get('service/users');

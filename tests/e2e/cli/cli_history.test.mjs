@@ -19,7 +19,7 @@ test('applying an export changes nothing', () => withRun(async (gateway, run) =>
     await gateway.module('greet', source);
     const whole = await run('export');
     assert.equal(whole.status, 0, whole.all);
-    assert.match(whole.stdout, /requestTimeout: 2s/);
+    assert.match(whole.stdout, /attemptTimeout: 2s/);
     assert.match(whole.stdout, /payloadRaw: \|\n/);
     assert.doesNotMatch(whole.stdout, /abc|redacted/);
     assert.match((await run('diff -f -', { input: whole.stdout })).all, /^0 to create, 0 to change, 0 to delete, [1-9]/);

@@ -62,8 +62,8 @@ test('each kind of lost guard is reported', async (t) => {
     const { changes } = await effectsOf(dir, file(0), file(1));
     const lost = changes.filter((change) => change.lostGuard).map((change) => change.request.url.split('/')[3].toLowerCase());
     assert.deepEqual([...new Set(lost)].sort(), Object.keys(versions).sort());
-    const untried = await planFiles(dir, site(auth({ jwt })), site(auth({ jwt: { ...jwt, audience: 'other' } })));
-    assert.match(untried.stdout, /Not compared: auth.jwt.audience of app.test/);
+    const untried = await planFiles(dir, site(auth({ jwt })), site(auth({ jwt: { ...jwt, audience: 'other', tolerance: '1s' } })));
+    assert.match(untried.stdout, /Not compared: auth.jwt.audience, auth.jwt.clockTolerance of app.test/);
     assert.deepEqual([untried.status, /incomplete/.test(untried.stderr)], [1, true]);
 });
 

@@ -89,7 +89,7 @@ test('a path inherits route fields, policies and modules, but not the fields of 
     assert.deepEqual(services, [
         { name: 'a.example', urls: ['http://one:1'], tlsSkipVerify: true },
         { name: 'a.example_other', urls: ['http://two:2'] },
-        { name: 'a.example_slow', urls: ['http://one:1'], tlsSkipVerify: true, requestTimeout: '5m' },
+        { name: 'a.example_slow', urls: ['http://one:1'], tlsSkipVerify: true, attemptTimeout: '5m' },
     ]);
 });
 

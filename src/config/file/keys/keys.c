@@ -711,7 +711,7 @@ const struct keys_key keys_all[] = {
          "connect timeout of services without connectTimeout"),
     TIME(dns_timeout_ms, 2 * SECOND, 10, MINUTE, "timeout of one DNS query attempt"),
     TIME(request_timeout_ms, MINUTE, 1, 24 * HOUR,
-         "response header timeout of services without requestTimeout"),
+         "response header timeout of services without attemptTimeout"),
     NUMBER(upstream_connections, 256, 1, 65536,
            "connection pool size per upstream address, service and worker; tunnels "
            "and upstream_streams do not count"),

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "config/model/operations/aliases.h"
 #include "config/model/operations/bundle_lines.h"
 #include "core/codec/base64.h"
 #include "core/codec/json/json.h"
@@ -21,7 +22,7 @@ static bool has_lines(const json_t *value)
 }
 
 /* Sorts the keys, because their order is no difference. */
-static bool write_nested(struct buf *out, const json_t *value)
+static bool write_nested(struct buf *out, const struct fields_field *f, const json_t *value)
 {
     const size_t flags = JSON_COMPACT | JSON_ENCODE_ANY;
     if (value == NULL)
@@ -30,7 +31,9 @@ static bool write_nested(struct buf *out, const json_t *value)
         return false;
     char *text = json_dumps(value, flags | JSON_SORT_KEYS);
     json_t *sorted = text != NULL ? json_loads(text, JSON_DECODE_ANY, NULL) : NULL;
-    const bool ok = sorted != NULL && yaml_write(out, sorted);
+    json_t *shown = aliases_show_value(f, sorted);
+    const bool ok = shown != NULL && yaml_write(out, shown);
+    json_decref(shown);
     json_decref(sorted);
     free(text);
     return ok;
@@ -40,7 +43,7 @@ static bool write_text(struct buf *out, const struct fields_field *f, const json
                        enum line_diff_style style)
 {
     if (style == LINE_DIFF_OUTLINE)
-        return write_nested(out, value);
+        return write_nested(out, f, value);
     if (f->type == FIELDS_SOURCE)
         return base64_decode(out, json_text_str(value), NULL);
     return buf_add(out, json_text_str(value));

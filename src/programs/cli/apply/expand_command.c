@@ -1,6 +1,8 @@
 /* The "expand" command: prints what the sites of a file stand for. */
 #include "config/file/load/resource_file.h"
+#include "config/model/operations/aliases.h"
 #include "core/base/container.h"
+#include "core/codec/json/json_access.h"
 #include "programs/cli/client/command.h"
 #include "programs/cli/client/file_operand.h"
 #include "programs/cli/client/print.h"
@@ -23,6 +25,18 @@ static const struct usage USAGE = {
     .option_count = ARRAY_LEN(OPTIONS),
 };
 
+/* Gives the resources the manual's names, also where the file has the older ones. */
+static void show_aliases(json_t *expansion)
+{
+    json_each_member (name, list, expansion) {
+        enum model_kind kind = MODEL_NAMESPACE;
+        if (!model_kind_parse((struct str){name, strlen(name) - 1}, &kind))
+            continue;
+        for (size_t i = 0; i < json_array_size(list); i++)
+            (void)json_array_set_new(list, i, aliases_show(kind, json_array_get(list, i)));
+    }
+}
+
 static enum exit_status print_expansion(const struct global_options *g, const char *path)
 {
     struct resource_file f = {0};
@@ -38,6 +52,7 @@ static enum exit_status print_expansion(const struct global_options *g, const ch
     }
     if (ok && f.expansion == NULL)
         diag_error("%s has no sites", path);
+    show_aliases(f.expansion);
     json_t *text = ok && f.expansion != NULL ? resource_file_escape(f.expansion) : NULL;
     if (text != NULL)
         print_value(g->format == GLOBAL_OPTIONS_JSON ? g->format : GLOBAL_OPTIONS_YAML, text);

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "config/model/operations/aliases.h"
 #include "config/model/operations/field_lines.h"
 #include "core/base/container.h"
 #include "core/base/now.h"
@@ -94,6 +95,12 @@ static void print_diff_line(struct str text, int indent)
     buf_finish(&line);
 }
 
+/* f is NULL for a field that only the server knows. */
+static const char *name_of(const struct fields_field *f, const json_t *field)
+{
+    return f != NULL ? aliases_show_field(f) : json_get_text(field, "path");
+}
+
 /* Prints a source, a multi-line text or a nested value as a line diff. Returns false for other
  * fields. The server sends the lines of values that are too large to send. */
 static bool print_field_lines(const struct fields_field *f, const json_t *field, int indent,
@@ -105,7 +112,7 @@ static bool print_field_lines(const struct fields_field *f, const json_t *field,
                                  json_object_get(field, "after"), max);
     const size_t n = json_array_size(lines);
     if (n > 0)
-        print_text(TERMINAL_PLAIN, indent, str_of(json_get_text(field, "path")), ":");
+        print_text(TERMINAL_PLAIN, indent, str_of(name_of(f, field)), ":");
     for (size_t i = 0; i < n; i++) {
         const bool is_cut = i > max && i + 1 < n;
         print_diff_line(is_cut ? STR("…") : json_text_str(json_array_get(lines, i)), indent + 2);
@@ -127,7 +134,7 @@ static void print_field(const struct fields_field *f, const json_t *field, int i
         json_get_bool(field, "omitted") ||
         (f != NULL && (f->type == FIELDS_SOURCE || f->output == FIELDS_REDACTED));
     buf_init(&line, LINE_MAX_BYTES);
-    bool ok = buf_addf(&line, "%s: ", json_get_text(field, "path"));
+    bool ok = buf_addf(&line, "%s: ", name_of(f, field));
     if (is_hidden)
         ok = ok && buf_add(&line, STR("changed"));
     else

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/model/operations/aliases.h"
 #include "core/base/mem.h"
 #include "core/codec/base64.h"
 #include "core/codec/json/json_access.h"
@@ -113,7 +114,9 @@ json_t *print_humanize(enum model_kind kind, const json_t *resource)
         else if (field_text_is_settable(f) && !field_text_is_default(f, value))
             put_shown(shown, f, value);
     }
-    return shown;
+    json_t *renamed = aliases_show(kind, shown);
+    json_decref(shown);
+    return renamed;
 }
 
 bool print_is_table(enum global_options_format format)
@@ -218,7 +221,7 @@ static void print_table(enum model_kind kind, const json_t *list)
             columns[n++] = &fields.v[k];
     struct table *t = table_create(n);
     for (size_t k = 0; k < n; k++)
-        add_heading(t, k, columns[k]->name);
+        add_heading(t, k, aliases_show_field(columns[k]));
     json_each (resource, list) {
         for (size_t k = 0; k < n; k++)
             add_cell(t, columns[k], resource);

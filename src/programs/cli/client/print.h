@@ -28,7 +28,7 @@ void print_value(enum global_options_format format, const json_t *value);
 void print_lines(struct str text);
 
 /* Returns a new reference to the resource in human-readable form: sources as text, durations with
- * units, and no default or server-set fields. */
+ * units, the manual's names, and no default or server-set fields. */
 json_t *print_humanize(enum model_kind kind, const json_t *resource);
 
 #endif

@@ -25,7 +25,8 @@ struct edit {
     struct model_ref ref;
     char label[MODEL_LABEL_SIZE];
     json_t *stored; /* as returned by the server */
-    json_t *before; /* as shown in the editor */
+    json_t *shown;  /* in the editor */
+    json_t *before; /* the same with the stored names */
     char *etag;
     struct editor editor;
 };
@@ -38,7 +39,8 @@ static enum exit_status read_stored(struct edit *e)
     if (status != EXIT_STATUS_OK)
         return status;
     e->stored = json_incref(json_object_get(response.json, "data"));
-    e->before = print_humanize(e->call->kind, e->stored);
+    e->shown = print_humanize(e->call->kind, e->stored);
+    e->before = aliases_resolve(e->call->kind, e->shown);
     e->etag = response.etag;
     response.etag = NULL;
     client_response_finish(&response);
@@ -157,13 +159,14 @@ static enum exit_status run(struct action_call *call)
     e.ref.ns = json_text_member(e.stored, "namespace");
     model_ref_label(&e.ref, e.label);
     buf_init(&text, TEXT_MAX);
-    status = yaml_write(&text, e.before) ? editor_open(&e.editor, model_kind_name(call->kind))
-                                         : diag_usage("%s is too large to edit", e.label);
+    status = yaml_write(&text, e.shown) ? editor_open(&e.editor, model_kind_name(call->kind))
+                                        : diag_usage("%s is too large to edit", e.label);
     if (status == EXIT_STATUS_OK)
         status = edit(&e, &text);
     editor_finish(&e.editor);
     buf_finish(&text);
     json_decref(e.stored);
+    json_decref(e.shown);
     json_decref(e.before);
     free(e.etag);
     return status;

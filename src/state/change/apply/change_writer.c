@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "config/model/operations/aliases.h"
 #include "core/base/container.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
@@ -220,6 +221,7 @@ static void add_leftovers(struct change_writer *w, json_t *record, json_t *candi
     }
     const struct model_ref ref = model_ref_of(r);
     model_ref_label(&ref, label);
+    aliases_show_list(r->kind, &names);
     if (names.len > 0) {
         model_problems_add(&w->leftovers, "", "%s has %s, which the file lacks", label,
                            buf_cstr(&names));
@@ -425,11 +427,12 @@ static void merge(struct change_writer *w, const struct change_writer_entry *e,
     model_ref_label(&ref, label);
     buf_init(&removed, NAMES_MAX);
     change_merge_run(&m, e->resource, &removed, e->path, problems);
-    if (removed.len > 0)
-        model_problems_add(&w->notes, "", "removed from %s: %s", label, buf_cstr(&removed));
     if (removed.len > 0 && w->removed != NULL)
         (void)json_object_setn_new_nocheck(w->removed, e->key.p, e->key.len,
                                            json_text_string(buf_str(&removed)));
+    aliases_show_list(ref.kind, &removed);
+    if (removed.len > 0)
+        model_problems_add(&w->notes, "", "removed from %s: %s", label, buf_cstr(&removed));
     buf_finish(&removed);
     json_decref(last);
     model_destroy(stored);
