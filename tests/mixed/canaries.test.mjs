@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { addCanary, canaryStatus, compare, verdictOf } from '../e2e/lib/canaries.mjs';
 import { Gateway, until } from '../e2e/lib/gateway.mjs';
-import { FROM, startReleased, upgrade } from './released.mjs';
+import { LAST_RELEASE, startReleased, upgrade } from './released.mjs';
 
 test('a canary that was rolled back stays so, and a running one is still checked', async () => {
-    const node = await startReleased(FROM, (options) => new Gateway({ workers: 1 }, options).start());
+    const node = await startReleased(LAST_RELEASE, (options) => new Gateway({ workers: 1 }, options).start());
     try {
         await addCanary(node, 'failed', 410);
         await addCanary(node, 'running', 410);

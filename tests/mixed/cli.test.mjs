@@ -5,11 +5,11 @@ import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import test from 'node:test';
 import { SERVER, withGateway } from '../e2e/lib/gateway.mjs';
-import { FROM, released } from './released.mjs';
+import { LAST_RELEASE, released } from './released.mjs';
 
 const route = (policies) => ({ name: 'r', paths: ['/r'], methods: ['GET'], policies: { respond: { text: 'r' }, ...policies } });
 
-for (const [title, cliBeside, server] of [['this CLI manages the last release', SERVER, released(FROM)], ["the last release's CLI manages this server", released(FROM), SERVER]])
+for (const [title, cliBeside, server] of [['this CLI manages the last release', SERVER, released(LAST_RELEASE)], ["the last release's CLI manages this server", released(LAST_RELEASE), SERVER]])
     test(title, () => withGateway({ workers: 1 }, async (gateway) => {
         const run = (line) => {
             const env = { ...process.env, HOME: gateway.dir, XDG_CONFIG_HOME: gateway.dir };

@@ -4,13 +4,13 @@ import { copyFileSync, existsSync, renameSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import test from 'node:test';
 import { Gateway, SERVER } from '../e2e/lib/gateway.mjs';
-import { FROM, programIn, startReleased, upgrade } from './released.mjs';
+import { LAST_RELEASE, programIn, startReleased, upgrade } from './released.mjs';
 
 const route = (name) => ({ name, paths: [`/${name}`], methods: ['GET'], policies: { respond: { text: name } } });
 
 test('an upgrade is rejected while the file has ignored lists', async () => {
     const config = { workers: 1, proxy: { init_resources: { routes: [route('inner')] } } };
-    const first = await startReleased(FROM, (options) => new Gateway(config, options).start());
+    const first = await startReleased(LAST_RELEASE, (options) => new Gateway(config, options).start());
     const program = programIn(first.dir);
     const marker = join(first.dir, 'data', 'top-level-resources');
     const node = new Gateway({ ...config, routes: [route('top')] }, { dir: first.dir, command: [program] });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { settled, withServers } from '../e2e/lib/cluster.mjs';
 import { withUpstream } from '../e2e/lib/gateway.mjs';
-import { FROM, startReleased, upgrade } from './released.mjs';
+import { LAST_RELEASE, startReleased, upgrade } from './released.mjs';
 
 const validate = { body: { uniqueItems: true, items: { format: 'email' } }, query: { properties: { n: { type: 'integer' } } }, otherTypes: ['text/*'] };
 const route = (name) => ({ name, paths: [`/${name}`], methods: ['POST'], service: 'up', policies: { validate } });
@@ -11,7 +11,7 @@ const post = (node, path, body, type = 'application/json') => node.proxy(path, {
 
 test('each version enforces the schemas that the other has stored', () => withServers((servers) => withUpstream((req, res) => req.resume().on('end', () => res.end()), async (url) => {
     const nodes = [];
-    for (const name of ['a', 'b', 'c']) nodes.push(await startReleased(FROM, (options) => servers.node(name, nodes[0], {}, options)));
+    for (const name of ['a', 'b', 'c']) nodes.push(await startReleased(LAST_RELEASE, (options) => servers.node(name, nodes[0], {}, options)));
     await settled(nodes);
     await nodes[0].put('service', { name: 'up', urls: [url] });
     await nodes[0].put('route?consistency=all', route('old'));

@@ -88,7 +88,7 @@ test('a killed node returns without losing an acknowledged write', async () => {
 test('a field is rejected while a live node cannot serve it', async () => {
     const kv = (verb, more) => request(`${endpoint}/v3/kv/${verb}`, { method: 'POST', body: JSON.stringify({ key: btoa('/dgate/dgate/nodes/old'), ...more }) });
     const limited = { ...fixedRoute('limited'), rateLimit: 1, rateScope: 'cluster' };
-    await kv('put', { value: btoa('{"format":15}') });
+    await kv('put', { value: btoa('{"format":3}') });
     await until('a knows it', async () => (await nodes[0].admin('GET', '/api/v1/cluster/members')).text.includes('"old"'));
     await assert.rejects(nodes[0].put('route', limited), /409 .*some cluster nodes do not support/);
     await kv('put', { value: btoa('{"format":16}') });
