@@ -12,7 +12,6 @@
 #include "core/base/mem.h"
 #include "core/base/time_units.h"
 #include "core/base/utf8.h"
-#include "core/codec/base64.h"
 #include "core/codec/json/json_access.h"
 
 static const char *const kind_names[MODEL_ALL_COUNT] = {
@@ -50,7 +49,7 @@ bool model_kind_parse_all(struct str text, enum model_kind *ret)
 
 bool model_name_valid(struct str text, size_t max)
 {
-    if (text.len == 0 || text.len > max || !base64_is_utf8(text))
+    if (text.len == 0 || text.len > max || !utf8_is_valid(text))
         return false;
     for (size_t i = 0; i < text.len; i++) {
         unsigned char c = (unsigned char)text.p[i];

@@ -12,7 +12,6 @@
 #include "control/admin/admin_response.h"
 #include "core/base/mem.h"
 #include "core/base/utf8.h"
-#include "core/codec/base64.h"
 #include "core/codec/json/json.h"
 #include "core/codec/text_encoding.h"
 #include "state/store/store.h"
@@ -230,7 +229,7 @@ static bool check_param(struct admin_request *rq, enum admin_request_param id,
     if (str_index(text, '\0', 0) < text.len) {
         admin_response_error(rq, ADMIN_CODE_INVALID_PARAMETER, "%s in the query contains a NUL",
                              name);
-    } else if (!base64_is_utf8(text)) {
+    } else if (!utf8_is_valid(text)) {
         admin_response_error(rq, ADMIN_CODE_INVALID_PARAMETER, "%s in the query is not UTF-8",
                              name);
     } else if (found == ADMIN_QUERY_AMBIGUOUS && id != ADMIN_REQUEST_MODULE) {

@@ -30,7 +30,7 @@ const char *kube_json_data(struct kube_run *t, struct kube_key key, const char *
     const char *text = NULL;
     buf_init(&b, DATA_MAX);
     if (json_is_string(value) && base64_decode_wrapped(&b, json_text_str(value), NULL) &&
-        base64_is_utf8(buf_str(&b)) && str_index(buf_str(&b), '\0', 0) == b.len)
+        utf8_is_valid(buf_str(&b)) && str_index(buf_str(&b), '\0', 0) == b.len)
         text = json_string_value(kube_run_hold(t, json_text_string(buf_str(&b))));
     buf_finish(&b);
     return text;

@@ -68,6 +68,17 @@ uint32_t utf8_decode(struct str s, size_t *ret_len)
     return code;
 }
 
+bool utf8_is_valid(struct str s)
+{
+    while (s.len > 0) {
+        const size_t n = utf8_length(s);
+        if (n == 0)
+            return false;
+        s = str_skip(s, n);
+    }
+    return true;
+}
+
 bool utf8_is_ascii(struct str s)
 {
     size_t i = 0;

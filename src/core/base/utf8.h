@@ -14,6 +14,9 @@ size_t utf8_length(struct str s);
  * invalid byte gives UTF8_INVALID and length 1. */
 uint32_t utf8_decode(struct str s, size_t *ret_len);
 
+/* Returns true if s is empty or well-formed. */
+bool utf8_is_valid(struct str s);
+
 /* Returns true if s is empty or all ASCII. */
 bool utf8_is_ascii(struct str s);
 

@@ -1,27 +1,27 @@
 #include "core/codec/base64.h"
 
+#include <limits.h>
+#include <openssl/evp.h>
 #include <string.h>
-
-#include "core/base/utf8.h"
 
 static const char standard_digits[] =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 static const char url_digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
-enum { NO_DIGIT = 64 };
+enum {
+    NO_DIGIT = 64,
+    BLOCK_DIGITS = 16,
+    BLOCK_BYTES = 12,
+};
 
-static unsigned digit_value(char c)
-{
-    if (c >= 'A' && c <= 'Z')
-        return (unsigned)(c - 'A');
-    if (c >= 'a' && c <= 'z')
-        return (unsigned)(c - 'a') + 26;
-    if (c >= '0' && c <= '9')
-        return (unsigned)(c - '0') + 52;
-    if (c == '+')
-        return 62;
-    return c == '/' ? 63 : NO_DIGIT;
-}
+/* What RFC 2045 skips, and the ASCII whitespace of the Infra standard. */
+#define BLANKS     " \t\n\r"
+#define WHITESPACE BLANKS "\f"
+
+typedef uint8_t lanes8 __attribute__((vector_size(BLOCK_DIGITS)));
+typedef uint16_t lanes16 __attribute__((vector_size(BLOCK_DIGITS)));
+typedef uint32_t lanes32 __attribute__((vector_size(BLOCK_DIGITS)));
+typedef uint64_t lanes64 __attribute__((vector_size(BLOCK_DIGITS)));
 
 static size_t encoded_length(size_t bytes, bool raw)
 {
@@ -73,90 +73,138 @@ bool base64_encode(struct buf *b, struct str s)
     return base64_encode_as(b, s, BASE64_STANDARD);
 }
 
-/* Validates s and sets *len to its decoded length. On failure, sets *bad to the offset of the error
- * (s.len if s is truncated). */
-static bool validate(struct str s, size_t *len, size_t *bad)
+/* Returns the number of digits of the standard alphabet that s starts with. OpenSSL's own check
+ * accepts misplaced padding and outer whitespace, and names no offset. */
+static size_t count_digits(struct str s)
 {
-    size_t padding = 0;
-    while (padding < 2 && padding < s.len && s.p[s.len - 1 - padding] == '=')
-        padding++;
-    size_t n = s.len - padding;
-    for (size_t i = 0; i < n; i++) {
-        if (digit_value(s.p[i]) == NO_DIGIT) {
-            *bad = i;
-            return false;
-        }
+    for (size_t i = 0; i < s.len; i += BLOCK_DIGITS) {
+        lanes8 c = {0};
+        if (s.len - i >= sizeof(c))
+            memcpy(&c, s.p + i, sizeof(c));
+        else
+            memcpy(&c, s.p + i, s.len - i);
+        /* In ASCII, "/" is just before "0". The lanes are little-endian. */
+        const lanes64 others = ~(lanes64)(((c | 0x20) - 'a' < 26) | (c - '/' < 11) | (c == '+'));
+        if (others[0] != 0)
+            return i + (size_t)__builtin_ctzll(others[0]) / 8;
+        if (others[1] != 0)
+            return i + 8 + (size_t)__builtin_ctzll(others[1]) / 8;
     }
-    if (s.len % 4 != 0) {
-        *bad = s.len;
-        return false;
-    }
-    /* The unused bits before the padding must be zero (RFC 4648 section 3.5). */
-    unsigned unused = padding == 2 ? 15 : (padding == 1 ? 3 : 0);
-    if (n > 0 && (digit_value(s.p[n - 1]) & unused) != 0) {
-        *bad = n - 1;
-        return false;
-    }
-    *len = s.len / 4 * 3 - padding;
-    return true;
+    return s.len;
 }
 
-bool base64_decode(struct buf *b, struct str s, size_t *bad_at)
+static struct str without_padding(struct str s)
 {
-    size_t len;
-    size_t bad;
-    if (!validate(s, &len, &bad)) {
-        if (bad_at != NULL)
-            *bad_at = bad;
-        return false;
-    }
-    char *to = buf_reserve(b, len);
+    for (int i = 0; i < 2 && s.len > 0 && s.p[s.len - 1] == '='; i++)
+        s.len--;
+    return s;
+}
+
+/* Decodes checked digits. OpenSSL gets only whole groups, because it writes three bytes for each. */
+static bool decode_digits(struct buf *b, struct str digits)
+{
+    const size_t len = decoded_length(digits.len);
+    const size_t rest = digits.len % 4;
+    const size_t whole = digits.len - rest;
+    unsigned char *to = digits.len <= INT_MAX ? (unsigned char *)buf_reserve(b, len) : NULL;
     if (to == NULL)
         return false;
-    unsigned bits = 0;
-    unsigned count = 0;
-    for (size_t i = 0; i < s.len && s.p[i] != '='; i++) {
-        bits = (bits << 6 | digit_value(s.p[i])) & 0xffff;
-        count += 6;
-        if (count >= 8) {
-            count -= 8;
-            *to++ = (char)(unsigned char)(bits >> count);
-        }
+    if (whole > 0)
+        (void)EVP_DecodeBlock(to, (const unsigned char *)digits.p, (int)whole);
+    if (rest > 0) {
+        const char *last = digits.p + whole;
+        const char group[] = {last[0], last[1], (char)(rest == 3 ? last[2] : 'A'), 'A'};
+        unsigned char bytes[3];
+        (void)EVP_DecodeBlock(bytes, (const unsigned char *)group, sizeof(group));
+        to[decoded_length(whole)] = bytes[0];
+        to[len - 1] = bytes[rest - 2];
     }
     buf_added(b, len);
     return true;
 }
 
-static bool is_blank(char c)
+/* Returns the offset of the first error (s.len if s is truncated), or SIZE_MAX. */
+static size_t find_error(struct str s)
 {
-    return c == ' ' || c == '\t' || c == '\n' || c == '\r';
+    const struct str digits = without_padding(s);
+    const size_t count = count_digits(digits);
+    if (count < digits.len)
+        return count;
+    if (s.len % 4 != 0)
+        return s.len;
+    /* The unused bits before the padding must be zero (RFC 4648 section 3.5). */
+    const char *last_digits = count % 4 == 2 ? "AQgw" : "AEIMQUYcgkosw048";
+    return count < s.len && strchr(last_digits, s.p[count - 1]) == NULL ? count - 1 : SIZE_MAX;
+}
+
+bool base64_decode(struct buf *b, struct str s, size_t *bad_at)
+{
+    const size_t bad = find_error(s);
+    if (bad != SIZE_MAX && bad_at != NULL)
+        *bad_at = bad;
+    return bad == SIZE_MAX && decode_digits(b, without_padding(s));
+}
+
+static bool is_one_of(char c, const char *set)
+{
+    return c != '\0' && strchr(set, c) != NULL;
+}
+
+/* Initializes ret to s without the skipped characters. With url, it converts that alphabet. */
+static void normalize(struct buf *ret, struct str s, const char *skipped, bool url)
+{
+    buf_init(ret, s.len);
+    char *const start = buf_reserve(ret, s.len);
+    char *to = start;
+    while (s.len > 0) {
+        const size_t n = count_digits(s);
+        to = mempcpy(to, s.p, n);
+        if (n == s.len)
+            break;
+        if (url && (s.p[n] == '-' || s.p[n] == '_'))
+            *to++ = s.p[n] == '-' ? '+' : '/';
+        else if (!is_one_of(s.p[n], skipped))
+            *to++ = s.p[n];
+        s = str_skip(s, n + 1);
+    }
+    buf_added(ret, (size_t)(to - start));
 }
 
 /* Returns the offset of the n-th non-blank byte of s, or s.len if there are fewer. */
 static size_t nonblank_offset(struct str s, size_t n)
 {
     size_t i = 0;
-    while (i < s.len && (is_blank(s.p[i]) || n-- > 0))
+    while (i < s.len && (is_one_of(s.p[i], BLANKS) || n-- > 0))
         i++;
     return i;
 }
 
 bool base64_decode_wrapped(struct buf *b, struct str s, size_t *bad_at)
 {
-    struct buf digits;
+    struct buf text;
     size_t bad = SIZE_MAX;
-    buf_init(&digits, s.len);
-    char *const start = buf_reserve(&digits, s.len);
-    char *to = start;
-    for (size_t i = 0; i < s.len; i++) {
-        if (!is_blank(s.p[i]))
-            *to++ = s.p[i];
-    }
-    buf_added(&digits, (size_t)(to - start));
-    const bool ok = base64_decode(b, buf_str(&digits), &bad);
-    buf_finish(&digits);
+    normalize(&text, s, BLANKS, false);
+    const bool ok = base64_decode(b, buf_str(&text), &bad);
+    buf_finish(&text);
     if (bad != SIZE_MAX && bad_at != NULL)
         *bad_at = nonblank_offset(s, bad);
+    return ok;
+}
+
+static bool decode_with_optional_padding(struct buf *b, struct str s)
+{
+    const struct str digits = s.len % 4 == 0 ? without_padding(s) : s;
+    return digits.len % 4 != 1 && count_digits(digits) == digits.len && decode_digits(b, digits);
+}
+
+bool base64_decode_forgiving(struct buf *b, struct str s, bool url)
+{
+    if (decode_with_optional_padding(b, s))
+        return true;
+    struct buf text;
+    normalize(&text, s, WHITESPACE, url);
+    const bool ok = decode_with_optional_padding(b, buf_str(&text));
+    buf_finish(&text);
     return ok;
 }
 
@@ -175,22 +223,15 @@ static const unsigned char url_values[256] = {
     64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64,
 };
 
-/* Like digit_value(), for the base64url alphabet. */
 static unsigned url_digit_value(char c)
 {
     return url_values[(unsigned char)c];
 }
 
-enum { BLOCK_DIGITS = 16, BLOCK_BYTES = 12 };
-
 /* Decodes 16 base64url digits at once, and writes two bytes beyond the result. Returns false if one
  * is no digit. The lanes are little-endian. */
 static inline bool decode_url_block(const char *from, char *to)
 {
-    typedef uint8_t lanes8 __attribute__((vector_size(BLOCK_DIGITS)));
-    typedef uint16_t lanes16 __attribute__((vector_size(BLOCK_DIGITS)));
-    typedef uint32_t lanes32 __attribute__((vector_size(BLOCK_DIGITS)));
-    typedef uint64_t lanes64 __attribute__((vector_size(BLOCK_DIGITS)));
     lanes8 c;
     memcpy(&c, from, sizeof(c));
     const lanes8 is_upper = (lanes8)(c - 'A' <= 'Z' - 'A');
@@ -248,58 +289,5 @@ bool base64_decode_url(struct buf *b, struct str s)
     if ((seen & NO_DIGIT) != 0 || (bits & ((1U << count) - 1)) != 0)
         return false;
     buf_added(b, (size_t)(to - start));
-    return true;
-}
-
-static bool is_space(char c)
-{
-    return c == ' ' || c == '\t' || c == '\n' || c == '\f' || c == '\r';
-}
-
-bool base64_decode_forgiving(struct buf *b, struct str s, bool url)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < s.len; i++)
-        count += !is_space(s.p[i]) && s.p[i] != '=';
-    char *const start = buf_reserve(b, decoded_length(count));
-    if (start == NULL)
-        return false;
-    char *to = start;
-    unsigned bits = 0;
-    size_t digits = 0;
-    size_t padding = 0;
-    for (size_t i = 0; i < s.len; i++) {
-        if (is_space(s.p[i]))
-            continue;
-        if (s.p[i] == '=') {
-            padding++;
-            continue;
-        }
-        unsigned value = digit_value(s.p[i]);
-        if (value == NO_DIGIT && url)
-            value = url_digit_value(s.p[i]);
-        if (value == NO_DIGIT || padding > 0)
-            return false;
-        bits = (bits << 6 | value) & 0xffffff;
-        /* The second, third and fourth digit of a group each complete a byte. */
-        const unsigned position = (unsigned)(digits++ % 4);
-        if (position > 0)
-            *to++ = (char)(unsigned char)(bits >> (6 - 2 * position));
-    }
-    const bool is_padded = padding > 0 && padding <= 2 && (digits + padding) % 4 == 0;
-    if (digits % 4 == 1 || (padding > 0 && !is_padded))
-        return false;
-    buf_added(b, (size_t)(to - start));
-    return true;
-}
-
-bool base64_is_utf8(struct str s)
-{
-    while (s.len > 0) {
-        size_t n = utf8_length(s);
-        if (n == 0)
-            return false;
-        s = str_skip(s, n);
-    }
     return true;
 }

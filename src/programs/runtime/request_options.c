@@ -5,7 +5,7 @@
 
 #include "core/base/err.h"
 #include "core/base/file.h"
-#include "core/codec/base64.h"
+#include "core/base/utf8.h"
 #include "core/codec/json/json_access.h"
 
 enum {
@@ -104,7 +104,7 @@ static bool take_secret(struct request_options *o, const struct arguments *a)
 {
     const struct str text = str_of(a->value);
     const size_t equals = str_index(text, '=', 0);
-    if (equals == 0 || equals + 1 >= text.len || !base64_is_utf8(text)) {
+    if (equals == 0 || equals + 1 >= text.len || !utf8_is_valid(text)) {
         (void)arguments_usage_error(a, "--secret takes NAME=VALUE, both UTF-8 and not empty");
         return false;
     }

@@ -52,7 +52,7 @@ json_t *http_json_headers(const struct http_headers *fields)
 
 json_t *http_json_body(struct str bytes)
 {
-    if (base64_is_utf8(bytes) && (bytes.len == 0 || memchr(bytes.p, '\0', bytes.len) == NULL))
+    if (utf8_is_valid(bytes) && (bytes.len == 0 || memchr(bytes.p, '\0', bytes.len) == NULL))
         return json_pack("{s:o}", "text", json_text_string(bytes));
     struct buf b;
     buf_init(&b, bytes.len * 2 + 4);

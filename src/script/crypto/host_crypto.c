@@ -5,6 +5,7 @@
 #include <openssl/rand.h>
 #include <string.h>
 
+#include "core/base/utf8.h"
 #include "core/codec/base64.h"
 #include "core/codec/hex.h"
 #include "script/crypto/host_encoding.h"
@@ -351,7 +352,7 @@ static JSValueRef json_value(JSContextRef ctx, struct str text)
     struct buf decoded;
     buf_init(&decoded, text.len + 3);
     JSValueRef v = NULL;
-    if (base64_decode_url(&decoded, text) && base64_is_utf8(buf_str(&decoded))) {
+    if (base64_decode_url(&decoded, text) && utf8_is_valid(buf_str(&decoded))) {
         JSStringRef json = jsvalue_string(buf_str(&decoded));
         v = JSValueMakeFromJSONString(ctx, json);
         JSStringRelease(json);

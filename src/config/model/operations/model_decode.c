@@ -388,7 +388,7 @@ static const char *read_source(struct str text, struct buf *source, size_t *bad_
 {
     if (!base64_decode_wrapped(source, text, bad_at))
         return *bad_at != SIZE_MAX ? "is not base64" : "must decode to at most 8 MiB";
-    return base64_is_utf8(buf_str(source)) ? NULL : "must decode to UTF-8 text";
+    return utf8_is_valid(buf_str(source)) ? NULL : "must decode to UTF-8 text";
 }
 
 /* The source is re-encoded, which removes line breaks from the base64. */

@@ -1,6 +1,7 @@
 #include "control/admin/ops/admin_workbench_output.h"
 
 #include "core/base/buf.h"
+#include "core/base/utf8.h"
 #include "core/codec/base64.h"
 #include "core/codec/json/json_access.h"
 
@@ -95,7 +96,7 @@ static json_t *read_log(struct str log, const char *folder)
 static void set_body(json_t *result, struct str body)
 {
     struct buf text;
-    if (base64_is_utf8(body)) {
+    if (utf8_is_valid(body)) {
         json_put_str(result, "body", body);
         return;
     }

@@ -55,7 +55,6 @@
 #include "core/base/container.h"
 #include "core/base/mem.h"
 #include "core/base/utf8.h"
-#include "core/codec/base64.h"
 #include "core/codec/url.h"
 #include "state/change/apply/change_index.h"
 
@@ -649,7 +648,7 @@ static bool is_utf8(struct str encoded)
 {
     struct buf b;
     buf_init(&b, encoded.len);
-    bool ok = url_decode(&b, encoded, false) && base64_is_utf8(buf_str(&b));
+    bool ok = url_decode(&b, encoded, false) && utf8_is_valid(buf_str(&b));
     buf_finish(&b);
     return ok;
 }

@@ -10,6 +10,7 @@
 #include "core/base/file.h"
 #include "core/base/mem.h"
 #include "core/base/time_units.h"
+#include "core/base/utf8.h"
 #include "core/codec/base64.h"
 #include "core/codec/json/json_access.h"
 #include "programs/cli/term/diag.h"
@@ -171,7 +172,7 @@ enum exit_status field_values_set(json_t *object, enum model_kind kind, struct s
                                   struct str text)
 {
     const struct fields_field *f = fields_find(kind, key, MODEL_FROM_API);
-    if (!base64_is_utf8(text))
+    if (!utf8_is_valid(text))
         return diag_usage("%.*s: invalid UTF-8", STR_ARG(key));
     if (f == NULL)
         return report_unknown_field(kind, key);
@@ -188,7 +189,7 @@ static enum exit_status set_json(json_t *object, enum model_kind kind, struct st
 {
     const struct fields_field *f = fields_find(kind, key, MODEL_FROM_API);
     struct err e = {0};
-    if (!base64_is_utf8(key))
+    if (!utf8_is_valid(key))
         return diag_usage("%.*s: invalid UTF-8", STR_ARG(key));
     json_t *value = text.len > 0 ? json_text_parse(text, &e) : json_string("");
     if (value == NULL)

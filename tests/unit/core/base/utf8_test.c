@@ -76,9 +76,22 @@ static void test_is_ascii(void **state)
     assert_false(utf8_is_ascii(STR("\xc3\xa4z")));
 }
 
+static void test_is_valid(void **state)
+{
+    (void)state;
+    assert_true(utf8_is_valid(STR("")));
+    assert_true(utf8_is_valid(STR("a\0\xc3\xa9\xe2\x82\xac\xf0\x9f\x98\x80")));
+    assert_false(utf8_is_valid(STR("a\xc3")));
+    assert_false(utf8_is_valid(STR("\xc0\xaf")));
+    assert_false(utf8_is_valid(STR("\xed\xa0\x80")));
+    assert_false(utf8_is_valid(STR("\xf4\x90\x80\x80")));
+    assert_false(utf8_is_valid(STR("\xff")));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_length), cmocka_unit_test(test_cut),
+                                       cmocka_unit_test(test_is_valid),
                                        cmocka_unit_test(test_is_ascii)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -236,16 +236,32 @@ static void test_exact_buffer_limit(void **state)
     }
 }
 
-static void test_is_utf8(void **state)
+/* Tries every byte at every position of a text that is checked in blocks and a rest. */
+static void test_standard_blocks(void **state)
 {
     (void)state;
-    assert_true(base64_is_utf8(STR("")));
-    assert_true(base64_is_utf8(STR("a\0\xc3\xa9\xe2\x82\xac\xf0\x9f\x98\x80")));
-    assert_false(base64_is_utf8(STR("a\xc3")));
-    assert_false(base64_is_utf8(STR("\xc0\xaf")));
-    assert_false(base64_is_utf8(STR("\xed\xa0\x80")));
-    assert_false(base64_is_utf8(STR("\xf4\x90\x80\x80")));
-    assert_false(base64_is_utf8(STR("\xff")));
+    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    char text[] = "eyJhbGciOiJSUzI1NiIs+/0189AZaz+/InR5cCI6IkpXVA==";
+    const struct str s = {text, sizeof(text) - 1};
+    for (size_t at = 0; at + 3 < s.len; at++) {
+        const char before = text[at];
+        for (int c = 0; c < 256; c++) {
+            struct buf bytes;
+            struct buf again;
+            size_t bad_at = SIZE_MAX;
+            buf_init(&bytes, s.len);
+            buf_init(&again, s.len);
+            text[at] = (char)(unsigned char)c;
+            const bool is_digit = memchr(digits, c, sizeof(digits) - 1) != NULL;
+            assert_int_equal(base64_decode(&bytes, s, &bad_at), is_digit);
+            assert_int_equal(bad_at, is_digit ? SIZE_MAX : at);
+            assert_true(base64_encode(&again, buf_str(&bytes)));
+            assert_true(str_eq(buf_str(&again), is_digit ? s : STR("")));
+            buf_finish(&bytes);
+            buf_finish(&again);
+        }
+        text[at] = before;
+    }
 }
 
 /* Tries every byte at every position of a text that is decoded in blocks, groups and a rest. */
@@ -284,7 +300,7 @@ int main(void)
         cmocka_unit_test(test_forgiving),
         cmocka_unit_test(test_rejects_invalid_input),
         cmocka_unit_test(test_buffer_limit),
-        cmocka_unit_test(test_is_utf8),
+        cmocka_unit_test(test_standard_blocks),
         cmocka_unit_test(test_exact_buffer_limit),
         cmocka_unit_test(test_wrapped),
     };
