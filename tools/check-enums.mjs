@@ -19,7 +19,6 @@ const PAIRS = [
     [host, 'SocketCommand', 'socket_command', 'SOCKET_'],
     ['js/runtime/sockets/connection.ts', 'Event', 'tcp_client_event', 'TCP_CLIENT_', 'TCP_CLIENT_NONE', 'TCP_CLIENT_DATA', 'TCP_CLIENT_FAILED'],
     [host, 'Encoding', 'host_encoding', 'HOST_ENCODING_'],
-    [host, 'Charset', 'charset', 'CHARSET_'],
     [host, 'KeyKind', 'host_subtle_kind', 'HOST_SUBTLE_'],
     [host, 'KeyPart', 'key_part', 'PART_'],
     [host, 'Scheme', 'host_subtle_scheme', 'HOST_SUBTLE_'],

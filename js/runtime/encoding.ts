@@ -1,7 +1,7 @@
 // TextEncoder and TextDecoder (Encoding standard). "latin1" means windows-1252.
 
 import { encode } from "./bytes";
-import { Charset, host } from "./host";
+import { host } from "./host";
 import { findLegacyEncoding } from "./web/legacy_encodings";
 
 export class TextEncoder {
@@ -29,9 +29,7 @@ export class TextEncoder {
 
 interface Encoding {
     name: string;
-    converter?: string; // the name in ICU of a legacy encoding, which has none of the following
-    charset?: Charset | undefined; // undefined: UTF-8
-    unfinished?: (bytes: Uint8Array) => number; // bytes of a character that has only begun at the end
+    converter?: string; // the name in ICU; undefined: UTF-8
 }
 
 // The bounds of the byte after a first one (Encoding standard, section 8.1.1).
@@ -41,6 +39,7 @@ function isSecond(first: number, second: number): boolean {
     return second >= low && second <= high;
 }
 
+// The bytes of a character that has only begun at the end.
 function unfinishedUtf8(b: Uint8Array): number {
     for (let back = 1; back <= 3 && back <= b.length; back++) {
         const octet = b[b.length - back] as number;
@@ -53,36 +52,14 @@ function unfinishedUtf8(b: Uint8Array): number {
     return 0;
 }
 
-// Half a unit, and the first half of a surrogate pair.
-function unfinishedUtf16(highByte: number): (b: Uint8Array) => number {
-    return (b) => {
-        const odd = b.length % 2;
-        const last = b.length - odd - 2;
-        return last >= 0 && ((b[last + highByte] as number) & 0xfc) === 0xd8 ? odd + 2 : odd;
-    };
-}
-
-const UTF8: Encoding = { name: "utf-8", charset: undefined, unfinished: unfinishedUtf8 };
-const ENCODINGS: readonly [Encoding, string][] = [
-    [UTF8, "unicode-1-1-utf-8 unicode11utf8 unicode20utf8 utf-8 utf8 x-unicode20utf8"],
-    [
-        { name: "utf-16le", charset: Charset.Utf16le, unfinished: unfinishedUtf16(1) },
-        "csunicode iso-10646-ucs-2 ucs-2 unicode unicodefeff utf-16 utf-16le",
-    ],
-    [{ name: "utf-16be", charset: Charset.Utf16be, unfinished: unfinishedUtf16(0) }, "unicodefffe utf-16be"],
-    [
-        { name: "windows-1252", charset: Charset.Windows1252, unfinished: () => 0 },
-        "ansi_x3.4-1968 ascii cp1252 cp819 csisolatin1 ibm819 iso-8859-1 iso-ir-100 iso8859-1 iso88591 iso_8859-1 " +
-            "iso_8859-1:1987 l1 latin1 us-ascii windows-1252 x-cp1252",
-    ],
-];
+const UTF8: Encoding = { name: "utf-8" };
+const UTF8_LABELS = ["utf-8", "utf8", "unicode-1-1-utf-8", "unicode11utf8", "unicode20utf8", "x-unicode20utf8"];
 
 function findEncoding(label: unknown): Encoding {
     const name = String(label)
         .replace(/^[\t\n\f\r ]+|[\t\n\f\r ]+$/g, "")
         .toLowerCase();
-    if (name === "utf-8") return UTF8;
-    const found = ENCODINGS.find(([, labels]) => labels.split(" ").includes(name))?.[0] ?? findLegacyEncoding(name);
+    const found = UTF8_LABELS.includes(name) ? UTF8 : findLegacyEncoding(name);
     if (found === undefined) throw new RangeError(`the encoding "${name}" is not supported: use a label of the Encoding standard, such as utf-8 or gbk`);
     return found;
 }
@@ -124,7 +101,7 @@ export class TextDecoder {
         return this.#ignoreBOM;
     }
 
-    // What has come so far, but for a character at the end that has only begun, if more follows.
+    // The UTF-8 that has come so far, but for a character at the end that has only begun, if more follows.
     #take(input: unknown, more: boolean): Uint8Array {
         let all = octetsOf(input);
         if (this.#rest.length > 0) {
@@ -133,21 +110,19 @@ export class TextDecoder {
             joined.set(all, this.#rest.length);
             all = joined;
         }
-        const keep = more ? (this.#encoding.unfinished?.(all) ?? 0) : 0;
+        const keep = more ? unfinishedUtf8(all) : 0;
         this.#rest = keep > 0 ? all.slice(all.length - keep) : NONE;
         return keep > 0 ? all.subarray(0, all.length - keep) : all;
     }
 
-    #convert(bytes: Uint8Array, more: boolean): string | undefined {
-        const { charset } = this.#encoding;
-        if (this.#converter !== undefined) return host.charsetDecode(this.#converter, bytes, !more);
-        return charset === undefined ? host.decode(bytes, this.#fatal) : host.decodeAs(bytes, charset, this.#fatal);
+    #convert(input: unknown, more: boolean): string | undefined {
+        if (this.#converter !== undefined) return host.charsetDecode(this.#converter, octetsOf(input), !more);
+        return host.decode(this.#take(input, more), this.#fatal);
     }
 
     decode(input?: unknown, options?: { stream?: unknown } | null): string {
         const more = Boolean(options?.stream);
-        const bytes = this.#take(input, more);
-        const text = this.#convert(bytes, more);
+        const text = this.#convert(input, more);
         if (text === undefined) {
             this.#rest = NONE;
             throw new TypeError(`the data is not valid ${this.#encoding.name}`);

@@ -139,12 +139,6 @@ export function hashForm(algorithm: HashAlgorithm, encoding: Encoding = Encoding
     return algorithm + 16 * encoding;
 }
 
-export const enum Charset {
-    Utf16le,
-    Utf16be,
-    Windows1252,
-}
-
 export const enum KeyKind {
     None,
     Rsa,
@@ -398,7 +392,6 @@ export interface Host {
     decodeJson(bytes: Uint8Array): JsonSource | undefined; // undefined: not UTF-8
     charsetOpen(name: string, fatal: boolean): object;
     charsetDecode(converter: object, bytes: Uint8Array, isLast: boolean): string | undefined;
-    decodeAs(bytes: ArrayBuffer | ArrayBufferView, charset: Charset, fatal: boolean): string | undefined;
     findBytes(bytes: Uint8Array, wanted: Uint8Array, from: number): number; // -1: not there
     now(): number; // milliseconds of a clock that only goes forward
 

@@ -1,4 +1,4 @@
-// The legacy encodings of the Encoding standard (section 4.2), which ICU decodes: src/script/host/host_charset.c.
+// The legacy encodings of the Encoding standard (section 4.2): all but UTF-8. ICU decodes them: src/script/host/host_charset.c.
 
 const iso = (part: number, more = ""): string => `iso-8859-${part} iso8859-${part} iso8859${part} ${more}`;
 const windows = (page: number, more = ""): string => `windows-${page} cp${page} x-cp${page} ${more}`;
@@ -24,6 +24,7 @@ const LABELS = [
     `windows-874 dos-874 tis-620 ${iso(11)}`,
     ...[1250, 1251, 1253, 1255, 1256, 1257, 1258].map((page) => windows(page)),
     windows(1254, iso(9, "csisolatin5 iso-ir-148 iso_8859-9 iso_8859-9:1989 l5 latin5")),
+    windows(1252, iso(1, "ansi_x3.4-1968 ascii cp819 csisolatin1 ibm819 iso-ir-100 iso_8859-1 iso_8859-1:1987 l1 latin1 us-ascii")),
     "x-mac-cyrillic x-mac-ukrainian",
     "gbk chinese csgb2312 csiso58gb231280 gb2312 gb_2312 gb_2312-80 iso-ir-58 x-gbk",
     "gb18030",
@@ -32,6 +33,8 @@ const LABELS = [
     "iso-2022-jp csiso2022jp",
     "shift_jis csshiftjis ms932 ms_kanji shift-jis sjis windows-31j x-sjis",
     "euc-kr cseuckr csksc56011987 iso-ir-149 korean ks_c_5601-1987 ks_c_5601-1989 ksc5601 ksc_5601 windows-949",
+    "utf-16be unicodefffe",
+    "utf-16le csunicode iso-10646-ucs-2 ucs-2 unicode unicodefeff utf-16",
 ].map((labels) => labels.trim().split(" "));
 
 // The standard's encodings of these names are supersets of ICU's.

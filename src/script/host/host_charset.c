@@ -1,4 +1,4 @@
-/* Charset bindings: ICU's converters, for the legacy encodings of TextDecoder. A converter is the
+/* Charset bindings: ICU's converters, for TextDecoder's encodings other than UTF-8. A converter is the
  * private data of a JavaScript object, and keeps an unfinished character between two chunks. */
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 #include "script/jsc/jsvalue.h"
 
 enum {
-    INPUT_MAX = 64 * 1024 * 1024,
+    INPUT_MAX = 256 * 1024 * 1024,
     PENDING_MAX = 64,     /* code units that the bytes of earlier chunks can add */
     REASON_IRREGULAR = 2, /* the last UConverterCallbackReason that means invalid input */
 };
@@ -97,7 +97,7 @@ static JSValueRef decode(HOST_PARAMETERS)
     struct str bytes = {0};
     if (!JSValueIsObjectOfClass(ctx, object, converter_class()) ||
         !jsvalue_bytes(ctx, host_argument(ctx, argc, argv, 1), &bytes) || bytes.len > INPUT_MAX)
-        return jsvalue_throw(ctx, exception, "decode() takes at most 64 MiB in this encoding");
+        return jsvalue_throw(ctx, exception, "decode() takes at most 256 MiB in this encoding");
     void *converter = JSObjectGetPrivate(JSValueToObject(ctx, object, NULL));
     JSChar *units = mem_calloc(bytes.len + PENDING_MAX, sizeof(*units));
     JSChar *end = units;

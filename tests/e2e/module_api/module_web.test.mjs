@@ -68,7 +68,11 @@ test('TextDecoder and TextEncoder', async () => {
         ['(() => { const all = b("61003dd800de62000020"); for (let i = 0; i <= all.length; i++) for (let j = i; j <= all.length; j++) { const d = new TextDecoder("utf-16le", { fatal: true }); const t = d.decode(all.subarray(0, i), { stream: true }) + d.decode(all.subarray(i, j), { stream: true }) + d.decode(all.subarray(j)); if (t !== "a\\ud83d\\ude00b\\u2000") return [i, j, t]; } return "ok"; })()', 'ok'],
         ['(() => { const d = new TextDecoder(); return escape(d.decode(b("f0"), { stream: true }) + "|" + d.decode(b("28"), { stream: true }) + "|" + d.decode()); })()', '%7C%uFFFD%28%7C'],
         ['(() => { const d = new TextDecoder(); return escape(d.decode(b("e282"), { stream: true }) + "|" + d.decode()); })()', '%7C%uFFFD'],
+        // The bytes that Windows leaves undefined are control characters
+        ['escape(new TextDecoder("latin1", { fatal: true }).decode(b("1a1c7f80818d8f909d9fff")))', '%1A%1C%7F%u20AC%81%8D%8F%90%9D%u0178%FF', OURS],
         // UTF-16
+        ['escape(new TextDecoder("utf-16le").decode(b("00d861")))', '%uFFFD'], ['escape(new TextDecoder("utf-16le").decode(b("00d800d800dc")))', '%uFFFD%uD800%uDC00'],
+        ['(() => { const d = new TextDecoder("utf-16le"); return escape([d.decode(b("00d861"), { stream: true }), d.decode(b("00"), { stream: true }), d.decode()].join("")); })()', '%uFFFDa'],
         ['escape(new TextDecoder("utf-16le").decode(b("00d86100")))', '%uFFFDa'], ['escape(new TextDecoder("utf-16le").decode(b("00dc")))', '%uFFFD'],
         ['escape(new TextDecoder("utf-16le").decode(b("610062")))', 'a%uFFFD'], ['escape(new TextDecoder("utf-16be").decode(b("d83dde00")))', '%uD83D%uDE00', OURS],
         ['new TextDecoder("utf-16le", { fatal: true }).decode(b("00d8"))', '! TypeError'], ['new TextDecoder("utf-16le", { fatal: true }).decode(b("61"))', '! TypeError'],
