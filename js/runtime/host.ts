@@ -392,6 +392,7 @@ export interface Host {
     decodeJson(bytes: Uint8Array): JsonSource | undefined; // undefined: not UTF-8
     charsetOpen(name: string, fatal: boolean): object;
     charsetDecode(converter: object, bytes: Uint8Array, isLast: boolean): string | undefined;
+    convertDomain(name: string, toUnicode: boolean): string | undefined; // undefined: invalid
     findBytes(bytes: Uint8Array, wanted: Uint8Array, from: number): number; // -1: not there
     now(): number; // milliseconds of a clock that only goes forward
 

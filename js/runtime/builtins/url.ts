@@ -1,6 +1,6 @@
 // domainToASCII() and domainToUnicode() of "url".
 
-import { toUnicode } from "punycode/";
+import { host } from "../host";
 import { parse } from "../web/url_parse";
 import { partOf } from "../web/url_parts";
 
@@ -10,9 +10,7 @@ void (globalThis as unknown as { URL: unknown }).URL;
 // "" for what is not a host.
 export function domainToASCII(domain?: unknown): string {
     const text = String(domain);
-    // No URL, and no label that says it is encoded and is not.
-    // eslint-disable-next-line no-control-regex -- what it looks for
-    if (text === "" || /[/\\?#@:\s]|xn--[^.]*[^\x00-\x7f]/i.test(text)) return "";
+    if (text === "" || /[/\\?#@:\s]/.test(text)) return "";
     try {
         return partOf(parse(`http://${text}`), "hostname");
     } catch {
@@ -21,5 +19,6 @@ export function domainToASCII(domain?: unknown): string {
 }
 
 export function domainToUnicode(domain?: unknown): string {
-    return toUnicode(domainToASCII(domain));
+    const ascii = domainToASCII(domain);
+    return ascii.includes("xn--") ? (host.convertDomain(ascii, true) ?? "") : ascii;
 }

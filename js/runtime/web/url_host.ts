@@ -1,7 +1,6 @@
-// URL host parser (https://url.spec.whatwg.org/#host-parsing). Domains are mapped with NFKC and
-// lower-casing instead of the standard's UTS #46 tables.
+// URL host parser (https://url.spec.whatwg.org/#host-parsing). ICU maps international names: src/script/host/host_idna.c.
 
-import { toASCII, toUnicode } from "punycode/";
+import { host } from "../host";
 
 const invalid = (): TypeError => new TypeError("Invalid host");
 
@@ -9,29 +8,8 @@ const invalid = (): TypeError => new TypeError("Invalid host");
 const FORBIDDEN = /[\0\t\n\r #/:<>?@[\\\]^|]/;
 const FORBIDDEN_DOMAIN = /[\0- #%/:<>?@[\\\]^|\x7f]/;
 
-// Code points that the mapping removes.
-const IGNORED = /(?!\u200c|\u200d|[\u202a-\u202e\u{e0000}-\u{e00ff}\u{e01f0}-\u{e0fff}])\p{DI}/gu;
-// Invalid labels: a leading combining mark, double punycode, unassigned, private-use, control,
-// space or format characters, and joiners that join nothing.
-const INVALID_LABEL = /^(?:\p{M}|xn--)|[\p{Cc}\p{Cn}\p{Co}\p{Z}.\u3002\u2ff0-\u2fff\ufffc\ufffd]|[^\P{Cf}\u200c\u200d]/u;
-const INVALID_JOINER = /(?:^|[^\p{M}])\u200d|(?:^|[^\p{M}\p{Script=Arabic}\p{Script=Syriac}\p{Script=Mongolian}])\u200c/u;
-
-// toLowerCase() would turn a word-final sigma into a different letter.
-const lower = (text: string): string => text.replace(/\u03a3/g, "\u03c3").toLowerCase();
-const map = (label: string): string => lower(label.replace(IGNORED, "").normalize("NFKC")).normalize("NFKC");
-
-function asciiLabel(label: string): string {
-    const mapped = map(label);
-    const text = mapped.startsWith("xn--") ? toUnicode(mapped) : mapped;
-    const ascii = toASCII(text);
-    const roundTrips = text === mapped || (ascii === mapped && map(text) === text);
-    if (!roundTrips || INVALID_LABEL.test(text) || INVALID_JOINER.test(text)) throw invalid();
-    return ascii;
-}
-
-function asciiOf(domain: string): string {
-    if (!/[^\0-\x7f]|xn--/i.test(domain)) return domain.toLowerCase();
-    return domain.split(/[.\u3002\uff0e\uff61]/).map(asciiLabel).join(".");
+function asciiOf(domain: string): string | undefined {
+    return /[^\0-\x7f]|xn--/i.test(domain) ? host.convertDomain(domain, false) : domain.toLowerCase();
 }
 
 function ipv4Number(text: string): number {
@@ -93,6 +71,6 @@ export function parseHost(text: string, isSpecial: boolean): string {
     } catch {
         throw invalid();
     }
-    if (domain === "" || FORBIDDEN_DOMAIN.test(domain)) throw invalid();
+    if (!domain || FORBIDDEN_DOMAIN.test(domain)) throw invalid();
     return ipv4(domain) ?? domain;
 }

@@ -263,6 +263,11 @@ test('the hosts of URLs are mapped and checked', async () => {
             .map(([host, result]) => [`[new URL("http://${host}/").host, new URL("/a", "ws://${host}").host, URL.canParse("ftp://${host}")]`, `${result},${result},true`]),
         ...['xn--', 'xn--a', 'a.xn--.b', '\\u200d', 'a\\u200db', '\\u0301a', 'a.\\u0301', '\\u2100.com', 'a\\u2488com', '\\u33c2.com', 'a\\u0378', '\\u{e0001}a', 'xn--\\u00e4']
             .map((host) => [`[(() => { try { return new URL("http://${host}/").href; } catch (e) { return e.name; } })(), URL.canParse("http://${host}"), (URL.parse ?? (() => null))("http://${host}/")]`, 'TypeError,false,']),
+        // The tables of UTS #46, the rules for joiners and right-to-left labels, and no check of hyphens and lengths
+        ...[['\\u13a0.com', 'xn--58d.com'], ['\\uab70.com', 'xn--58d.com'], ['\\u1f80.gr', 'xn--uxa970l.gr'], ['-\\u00e4-.ab--c..d', 'xn-----via.ab--c..d'],
+            [`\\u00e4.${'a'.repeat(300)}`, `xn--4ca.${'a'.repeat(300)}`]].map(([host, result]) => [`new URL("http://${host}/").host`, result]),
+        ...['\\u05d0a', 'e\\u0302\\u0323\\u0301\\u200db', '\\u00ad'].map((host) => [`new URL("http://${host}/").host`, '! TypeError', OURS]),
+        ['[8191, 8192].map((n) => URL.canParse(`http://\\u00e4${".a".repeat(n)}/`))', 'true,false', OURS],
         ['[new URL("foo://xn--/").host, new URL("http://a").constructor === URL, URL.name, URL.length, URL.canParse.length]', 'xn--,true,URL,1,1'],
         ['(() => { class Own extends URL {} const u = new Own("http://\\ufb00.com"); return [u.host, u instanceof Own, u instanceof URL]; })()', 'ff.com,true,true'],
         ['URL("http://a")', '! TypeError'], ['URL.canParse()', '! TypeError'],
