@@ -452,13 +452,9 @@ static json_t *parse(struct str body, struct err *e)
     if (json != NULL)
         return json;
     struct err encoding = {0};
-    const char *wide = text_encoding_detect_wide(body);
-    if (wide != NULL)
-        (void)err_set(e, ERR_INVALID, "the body is %s: save it as UTF-8", wide);
-    else if (text_encoding_check(body, &encoding) != ERR_OK)
-        (void)err_set(e, ERR_INVALID, "the body is not JSON: %s", encoding.msg);
-    else
-        (void)err_set(e, ERR_INVALID, "the body is not JSON: %s", json_error.msg);
+    const bool is_utf8 = text_encoding_check(body, &encoding) == ERR_OK;
+    (void)err_set(e, ERR_INVALID, "the body is not JSON: %s",
+                  is_utf8 ? json_error.msg : encoding.msg);
     return NULL;
 }
 

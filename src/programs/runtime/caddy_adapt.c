@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "core/base/child_run.h"
-#include "core/codec/text_encoding.h"
 
 #define ADVICE                                                                                     \
     "Where Caddy is installed with its plugins, run \"caddy adapt --config Caddyfile > "           \
@@ -13,7 +12,7 @@
 /* A Caddyfile may also start with a brace, but no quote follows it. */
 static bool is_json(struct buf *text)
 {
-    const char *p = text_encoding_strip_bom(str_of(buf_cstr(text))).p;
+    const char *p = buf_cstr(text);
     p += strspn(p, " \t\r\n");
     return p[0] == '{' && p[1 + strspn(p + 1, " \t\r\n")] == '"';
 }

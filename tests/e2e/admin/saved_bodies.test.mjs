@@ -32,10 +32,10 @@ const SAME = {
 };
 
 const NAMED = {
-    'in UTF-16': [Buffer.from(BOM + PLAIN, 'utf16le'), /UTF-16: save it as UTF-8/],
-    'in UTF-16, the other way round': [swapped(BOM + PLAIN), /UTF-16: save it as UTF-8/],
-    'in UTF-16 without a mark': [Buffer.from(PLAIN, 'utf16le'), /UTF-16: save it as UTF-8/],
-    'in Windows-1252': [Buffer.from(PLAIN, 'latin1'), /line 2 column 15: the byte 0xE9 is not UTF-8/],
+    'in UTF-16': [Buffer.from(BOM + PLAIN, 'utf16le'), /line 1 column 1: not UTF-8; save it as UTF-8/],
+    'in UTF-16, the other way round': [swapped(BOM + PLAIN), /line 1 column 1: not UTF-8; save it as UTF-8/],
+    'in UTF-16 without a mark': [Buffer.from(PLAIN, 'utf16le'), /line 1 column 2: not UTF-8; save it as UTF-8/],
+    'in Windows-1252': [Buffer.from(PLAIN, 'latin1'), /line 2 column 15: not UTF-8/],
     'with a comma too many': [PLAIN.replace('"1m"', '"1m",'), /line 8 column 1: .*'}'/],
     'with a comment': [`// a route\n${PLAIN}`, /line 1 column 1/],
     'with a number as text': [PLAIN.replace('100', '"100"'), /rateLimit: expected an integer, got a string/],

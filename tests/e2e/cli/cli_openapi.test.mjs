@@ -260,7 +260,7 @@ test('OpenAPI import', async (t) => {
         const tabs = JSON.stringify({ openapi: '3.1.0', info: { title: 'é' }, paths: { '/a': { get: { description: 'one\ntwo\n', responses: { 200: {} } } } } }, null, '\t');
         assert.equal((await run('import --mock -', `\ufeff${tabs}`)).stdout, stdout);
         for (const [document, options, pattern] of [
-            [Buffer.from(`\ufeff${yaml}`, 'utf16le'), '', /UTF-16/],
+            [Buffer.from(`\ufeff${yaml}`, 'utf16le'), '', /not UTF-8/],
             [{ swagger: '2.0' }, '', /Swagger 2\.0/],
             [{ openapi: '4.0.0' }, '', /4\.0\.0/],
             [{ openapi: '3.0.0' }, '', /no paths/],

@@ -21,6 +21,16 @@ test('a final newline warns, and --trim removes it', () => withGateway({ workers
     assert.equal((await cli(gateway.adminUrl, 'route list --trim')).status, 2);
 }));
 
+test('a byte-order mark is no part of a secret, and UTF-16 is rejected', () => withGateway({ workers: 1 }, async (gateway) => {
+    const create = (input) => cli(gateway.adminUrl, 'secret create key data@=-', { input });
+    const value = await serveSecret(gateway);
+    assert.equal((await create('\ufeffabc')).status, 0);
+    assert.equal(await value(), 'abc');
+    const wide = await create(Buffer.from('xyz', 'utf16le'));
+    assert.equal(wide.status, 2);
+    assert.match(wide.stderr, /line 1 column 2: not UTF-8; save it as UTF-8/);
+}));
+
 test('the server watches dataFile; the admin API cannot name a file', () => {
     const dir = temporaryDirectory();
     const dataFile = join(dir, 'key');

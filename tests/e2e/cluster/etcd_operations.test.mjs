@@ -87,7 +87,7 @@ test('an external etcd with a login: tokens expire, and the password changes', (
     const etcd = await startEtcd(dir, 'hunter-one');
     try {
         const cluster = { enabled: true, endpoints: etcd.client, username: 'dgate' };
-        writeFileSync(file, 'hunter-one\n');
+        writeFileSync(file, '\ufeffhunter-one\r\n');
         const a = await servers.start({ node_id: 'a', log_level: 'debug', cluster: { ...cluster, password_file: file } });
         const b = await servers.start({ node_id: 'b', cluster: { ...cluster, password: '${PASSWORD}' } }, { env: { PASSWORD: 'hunter-one' } });
         const token = await etcd.login();

@@ -27,7 +27,7 @@ test('files in other encodings, with other spellings, are read or their cause is
         ['a.json', '\ufeff{"storage": {"type": "memory"}}', /ok/],
         ['a.json', '{"storage": {"type": "memory"}, "proxy": {"global_headers": {"X-Mood": "\\ud83d\\ude00"}}}', /ok/],
         ['a.yaml', 'storage: {type: memory}\r\nproxy: {allowList: [10.0.0.0/8]}\r\n', /ok/],
-        ['a.yaml', utf16, /a\.yaml: is UTF-16: save it as UTF-8/],
+        ['a.yaml', utf16, /a\.yaml:1: not UTF-8; save it as UTF-8/],
         ['a.yaml', 'storage:\n\ttype: memory\n', /a\.yaml:2: tab in indentation: use spaces/],
         ['a.yaml', `${memory}proxy: {port: \${PORT:-8080}}\n`, /a\.yaml:2: \$\{\.\.\.\} within \{\} or \[\] needs quotes/],
         ['a.yaml', 'storage:\n  type: file\n  dir: "C:\\new\\temp"\n', /a\.yaml:3: storage\.dir: must not contain control characters/],
@@ -63,7 +63,7 @@ test('a module in another code page is refused with its place, one with a mark w
     const file = (name) => `${memory}proxy: {init_resources: {modules: [{name: m, payloadFile: ${name}}]}}\n`;
     writeFileSync(join(dir, 'old.ts'), Buffer.from(source, 'latin1'));
     writeFileSync(join(dir, 'marked.ts'), `\ufeff${source}`);
-    const expected = /old\.ts: (error: )?line 2 column 26: the byte 0xFC is not UTF-8 \(in Windows-1252 it is "ü"\): save it as UTF-8/;
+    const expected = /old\.ts: (error: )?line 2 column 26: not UTF-8; save it as UTF-8/;
     assert.match(check('m.yaml', file('old.ts')).text, expected);
     assert.equal(check('m.yaml', file('marked.ts')).status, 0);
     const runtime = join(BIN, 'dgate-runtime');

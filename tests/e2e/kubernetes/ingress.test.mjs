@@ -152,7 +152,7 @@ test('basic authentication follows its Secret', async () => {
     const line = (user) => `${user}:${ca.run('passwd', '-apr1', 'secret')}`;
     await apply(ingress('shop/basic', 'basic.test', { '/': 'a' }, { 'auth-type': 'basic', 'auth-secret': 'users', 'auth-realm': 'Staff only' }));
     await check(['http://basic.test/', '503']);
-    api.put(secret('shop/users', { auth: line('ada') + line('bob') }));
+    api.put(secret('shop/users', { auth: `\ufeff${line('ada')}${line('bob')}` }));
     await becomes('http://basic.test/', '401');
     assert.match((await send('http://basic.test/')).headers['www-authenticate'], /^Basic realm="Staff only"/);
     assert.equal((await send('http://basic.test/', { auth: 'ada:secret' })).json.headers.authorization, undefined);

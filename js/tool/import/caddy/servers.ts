@@ -46,7 +46,7 @@ function checkValue(value: unknown, depth: number): void {
 function parse(text: string): Json {
     let value: unknown;
     try {
-        value = JSON.parse(text.replace(/^\ufeff/, ""));
+        value = JSON.parse(text);
     } catch {
         throw new Untranslatable("expected the JSON of caddy adapt, in UTF-8");
     }

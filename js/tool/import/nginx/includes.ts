@@ -24,13 +24,13 @@ export function absolute(folder: string, path: string): string {
 
 /** A file may have such a comment too, but a dump has only messages before the first. */
 function splitDump(text: string): Map<string, string> | undefined {
-    const [before, ...parts] = text.replace(/^\ufeff/, "").split(/^# configuration file (.+):\r?\n/m);
+    const [before, ...parts] = text.split(/^# configuration file (.+):\r?\n/m);
     if (parts.length === 0 || !before.split("\n").every((line) => /^(nginx: |\d{4}\/|\s*$)/.test(line))) return undefined;
     const files = new Map<string, string>();
     for (let i = 0; i < parts.length; i += 2) {
         const path = absolute("", parts[i]);
         if (files.has(path)) throw new InputError(`${path} is in the dump twice: import the files themselves`);
-        files.set(path, parts[i + 1].replace(/^nginx: .*/gm, ""));
+        files.set(path, parts[i + 1].replace(/^\ufeff/, "").replace(/^nginx: .*/gm, "")); // the dump has each file's byte-order mark
     }
     return files;
 }

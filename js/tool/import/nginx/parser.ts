@@ -56,7 +56,7 @@ class Parser {
         if (quote && end >= text.length) this.#fail("a quote is not closed");
         if (end - start > WORD_MAX) this.#fail(`a word has over ${WORD_MAX} characters`);
         const word = text.slice(start, end);
-        if (word.includes("\0") || word.includes("\ufffd")) this.#fail("the text is not UTF-8: save the file in that encoding");
+        if (word.includes("\0") || word.includes("\ufffd")) this.#fail("not UTF-8; save it as UTF-8");
         this.#position = end + quote.length;
         if (quote && !" \t\r\n;{)".includes(text[this.#position] ?? " ")) this.#fail("a space must follow a quote");
         return word.replace(/\\(["'\\trn])/g, (_, c: string) => ESCAPES[c] ?? c);
@@ -103,5 +103,5 @@ class Parser {
 }
 
 export function parse(text: string, file: string): Directive[] {
-    return new Parser(text.replace(/^\ufeff/, ""), file).block(0);
+    return new Parser(text, file).block(0);
 }

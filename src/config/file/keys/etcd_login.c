@@ -1,7 +1,7 @@
 #include "config/file/keys/etcd_login.h"
 
+#include "config/file/file_text.h"
 #include "config/file/report.h"
-#include "core/base/file.h"
 
 enum { PASSWORD_MAX = 4096 };
 
@@ -11,7 +11,7 @@ enum err_code etcd_login_password(const struct config_cluster *c, struct buf *pa
     struct buf file;
     buf_init(&file, PASSWORD_MAX);
     enum err_code code =
-        c->password_file[0] != '\0' ? file_read(c->password_file, &file, e) : ERR_OK;
+        c->password_file[0] != '\0' ? file_text_read_utf8(c->password_file, &file, e) : ERR_OK;
     struct str text = c->password_file[0] != '\0' ? buf_str(&file) : str_of(c->password);
     while (text.len > 0 && (text.p[text.len - 1] == '\n' || text.p[text.len - 1] == '\r'))
         text.len--;

@@ -157,7 +157,6 @@ static enum err_code find_format(const char *file, enum format *ret, struct err 
 
 static bool is_blank(struct str text)
 {
-    text = text_encoding_strip_bom(text);
     for (size_t i = 0; i < text.len; i++)
         if (strchr(" \t\r\n", text.p[i]) == NULL)
             return false;
@@ -188,6 +187,7 @@ enum err_code file_tree_parse(struct str text, file_tree_wants_fn wants, struct 
     const enum err_code rc = find_format(r->file, &format, e);
     if (rc != ERR_OK)
         return rc;
+    text = text_encoding_strip_bom(text);
     if (text_encoding_check(text, &why) != ERR_OK)
         return parse_failed(r->file, &why, e);
     if (is_blank(text))

@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "config/file/file_text.h"
 #include "config/file/keys/key_names.h"
 #include "config/file/load/file_tree.h"
 #include "config/file/load/sites_file.h"
@@ -204,8 +204,7 @@ static enum err_code load(const char *path, struct report *r, struct resource_fi
     struct value_lines *lines = NULL;
     json_t *tree = NULL;
     buf_init(&text, RESOURCE_FILE_MAX);
-    enum err_code rc =
-        strcmp(path, "-") == 0 ? file_read_fd(STDIN_FILENO, &text, e) : file_read(path, &text, e);
+    enum err_code rc = file_text_read_argument(path, &text, e);
     if (rc != ERR_OK)
         err_context(e, "cannot read %s", path);
     if (rc == ERR_OK)

@@ -17,6 +17,7 @@
 #include "core/base/mem.h"
 #include "core/base/utf8.h"
 #include "core/codec/json/json_access.h"
+#include "core/codec/text_encoding.h"
 #include "core/codec/x509/local_ca.h"
 #include "core/codec/yaml/yaml.h"
 #include "state/change/apply/change_apply.h"
@@ -50,11 +51,9 @@ static bool is_yaml(const struct admin_request *rq)
 {
     const struct http_header *f =
         http_head_find(&rq->x->request->headers, HTTP_HEADER_CONTENT_TYPE);
-    struct str body = buf_str(&rq->body);
+    struct str body = text_encoding_strip_bom(buf_str(&rq->body));
     if (f != NULL && str_contains(f->value, STR("yaml")))
         return true;
-    if (str_starts(body, STR("\xEF\xBB\xBF")))
-        body = str_skip(body, 3);
     while (body.len > 0 && strchr(" \t\r\n", body.p[0]) != NULL)
         body = str_skip(body, 1);
     return !str_starts(body, STR("{")) && !str_starts(body, STR("["));
@@ -64,7 +63,9 @@ static bool is_yaml(const struct admin_request *rq)
 static json_t *parse_yaml(struct str text, struct err *e)
 {
     struct err syntax = {0};
-    json_t *body = yaml_parse(text, NULL, NULL, NULL, &syntax);
+    json_t *body = text_encoding_check(text, &syntax) == ERR_OK
+                       ? yaml_parse(text, NULL, NULL, NULL, &syntax)
+                       : NULL;
     if (json_is_object(body))
         return body;
     if (json_is_null(body))

@@ -5,6 +5,7 @@
 #include "core/base/file.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
+#include "core/codec/text_encoding.h"
 #include "core/codec/url.h"
 #include "core/io/loop.h"
 #include "http/tls/tls_client_config.h"
@@ -47,7 +48,7 @@ static struct str read_file(const char *path, struct buf *file)
         log_warn("kubernetes", "cannot read %s, so its last content stays in use: %s", path, e.msg);
         return STR("");
     }
-    struct str text = buf_str(file);
+    struct str text = text_encoding_strip_bom(buf_str(file));
     while (text.len > 0 && (text.p[text.len - 1] == '\n' || text.p[text.len - 1] == '\r'))
         text.len--;
     return text;

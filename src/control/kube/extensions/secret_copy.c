@@ -7,6 +7,7 @@
 #include "control/kube/kube_json.h"
 #include "control/kube/kube_name.h"
 #include "core/codec/json/json_path.h"
+#include "core/codec/text_encoding.h"
 #include "core/credentials/credential.h"
 #include "core/credentials/htpasswd.h"
 #include "core/credentials/password_hash.h"
@@ -132,8 +133,9 @@ static void add_user(struct copy *c, struct str user, struct str hash)
         json_put(c->credentials, id, json_pack("{s:o}", "password", json_text_string(hash)));
 }
 
-static void add_htpasswd(struct copy *c, struct str rest)
+static void add_htpasswd(struct copy *c, struct str text)
 {
+    struct str rest = text_encoding_strip_bom(text);
     struct htpasswd_entry entry = {0};
     while (json_object_size(c->credentials) <= CREDENTIALS_MAX && htpasswd_next(&rest, &entry))
         add_user(c, entry.user, entry.hash);

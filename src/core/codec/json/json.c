@@ -41,11 +41,7 @@ static enum err_code error_at(struct str text, size_t at, const char *reason, st
 /* jansson treats a NUL as the end of the input and ignores the rest. */
 static enum err_code reject_nul(struct str text, struct err *e)
 {
-    size_t nul = str_index(text, '\0', 0);
-    if (nul == text.len)
-        return ERR_OK;
-    return text_encoding_detect_wide(text) != NULL ? text_encoding_check(text, e)
-                                                   : error_at(text, nul, "a NUL byte", e);
+    return str_index(text, '\0', 0) == text.len ? ERR_OK : text_encoding_check(text, e);
 }
 
 static json_t *load(struct str text, json_error_t *error)

@@ -7,6 +7,7 @@
 #include "core/base/mem.h"
 #include "core/base/utf8.h"
 #include "core/codec/char_class.h"
+#include "core/codec/text_encoding.h"
 
 enum {
     INTEGER_MAX = (1 << (31 - JSON_TAPE_KIND_BITS)) - 1,
@@ -463,13 +464,12 @@ static bool read_root(struct parser *p)
 
 bool json_tape_parse(struct str text, uint32_t seed, struct json_tape *ret, size_t *ret_offset)
 {
-    const struct str bom = STR("\xEF\xBB\xBF");
     *ret_offset = 0;
     if (text.len > JSON_TAPE_TEXT_MAX)
         return false;
     struct parser p = {
         .text = text,
-        .at = str_starts(text, bom) ? bom.len : 0,
+        .at = text.len - text_encoding_strip_bom(text).len,
         .chars = mem_resize(NULL, text.len + 1, sizeof(p.chars[0])),
         .slots = mem_calloc(FIRST_SLOTS, sizeof(p.slots[0])),
         .slot_count = FIRST_SLOTS,

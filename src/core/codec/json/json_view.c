@@ -8,6 +8,7 @@
 #include "core/codec/char_class.h"
 #include "core/codec/json/json.h"
 #include "core/codec/json/json_scan.h"
+#include "core/codec/text_encoding.h"
 
 enum {
     DEPTH_MAX = 16,
@@ -365,13 +366,10 @@ static bool open_ordinary(struct json_view *v, struct str text)
 
 bool json_view_open(struct json_view *v, struct str text)
 {
-    const struct str mark = STR("\xef\xbb\xbf");
     if (open_ordinary(v, text))
         return true;
     json_t *json = json_text_parse(text, NULL);
-    const struct str object = !json_is_object(json)    ? STR("")
-                              : str_starts(text, mark) ? str_skip(text, mark.len)
-                                                       : text;
+    const struct str object = json_is_object(json) ? text_encoding_strip_bom(text) : STR("");
     json_decref(json);
     return json_view_open_value(v, object);
 }

@@ -14,6 +14,7 @@
 #include "core/base/container.h"
 #include "core/base/mem.h"
 #include "core/base/time_units.h"
+#include "core/codec/text_encoding.h"
 
 static bool mentions_key(struct str text)
 {
@@ -47,7 +48,6 @@ static bool is_public_marker(struct str line, struct str marker)
 
 char *certificate_pem_without_keys(struct str text)
 {
-    const struct str bom = STR("\xef\xbb\xbf");
     if (!mentions_key(text))
         return NULL;
     char *out = mem_alloc(text.len + 1);
@@ -55,8 +55,7 @@ char *certificate_pem_without_keys(struct str text)
     size_t committed = 0; /* bytes written up to the end of the last complete block */
     bool inside = false;
     while (text.len > 0) {
-        if (str_starts(text, bom))
-            text = str_skip(text, bom.len);
+        text = text_encoding_strip_bom(text);
         const size_t end = str_index(text, '\n', 0);
         const struct str line = str_slice(text, 0, end < text.len ? end + 1 : end);
         const bool closes = inside && is_public_marker(line, STR("-----END "));

@@ -418,10 +418,10 @@ static bool on_stream_end(struct parse *p, const yaml_event_t *event)
 /* Returns true if a line starts at that index. NEL, LS and PS are line breaks in YAML 1.1. */
 static bool starts_line(struct str text, size_t at)
 {
-    const struct str before = str_slice(text, 0, at);
-    return at == 0 || text.p[at - 1] == '\n' || text.p[at - 1] == '\r' ||
+    const struct str before = text_encoding_strip_bom(str_slice(text, 0, at));
+    return before.len == 0 || text.p[at - 1] == '\n' || text.p[at - 1] == '\r' ||
            str_ends(before, STR("\xc2\x85")) || str_ends(before, STR("\xe2\x80\xa8")) ||
-           str_ends(before, STR("\xe2\x80\xa9")) || str_eq(before, STR("\xef\xbb\xbf"));
+           str_ends(before, STR("\xe2\x80\xa9"));
 }
 
 /* Returns true if the handle and prefix at the start of rest end within the limit. */

@@ -122,9 +122,7 @@ static enum exit_status revoke_input(struct client *c, const struct credential_l
     size_t count = 0;
     char *line = NULL;
     while ((line = terminal_prompt(is_typed ? "key or ID: " : "", true)) != NULL) {
-        const struct str bom = STR("\xEF\xBB\xBF");
-        const struct str text = str_of(line);
-        const struct str given = str_trim(str_skip(text, str_starts(text, bom) ? bom.len : 0));
+        const struct str given = str_trim(str_of(line));
         const enum exit_status one = given.len > 0 ? revoke_one(c, f, given) : EXIT_STATUS_OK;
         status = status == EXIT_STATUS_OK ? one : status;
         count += given.len > 0;

@@ -6,6 +6,7 @@
 #include "config/file/json_file.h"
 #include "core/base/file.h"
 #include "core/codec/json/json_access.h"
+#include "core/codec/text_encoding.h"
 #include "core/codec/url.h"
 #include "programs/cli/apply/plan_credentials.h"
 #include "programs/cli/apply/plan_former.h"
@@ -36,7 +37,7 @@ static enum exit_status read_requests(json_t *input, const char *path)
         (void)err_set(&e, ERR_INVALID, "is not UTF-8 text; if it is compressed, unpack it");
     const bool ok = e.code == ERR_OK;
     json_t *file = json_pack("{s:o, s:o}", "name", json_text_string(str_of(path)), "text",
-                             json_text_string(buf_str(&text)));
+                             json_text_string(text_encoding_strip_bom(buf_str(&text))));
     json_push(json_ensure_array(input, "requests"), file);
     buf_finish(&text);
     return ok ? EXIT_STATUS_OK : diag_usage("--requests %s: %s", path, e.msg);

@@ -1,10 +1,8 @@
 /* "dgate restore": restores the server's state from a backup. */
 #include <string.h>
-#include <unistd.h>
 
 #include "config/file/file_text.h"
 #include "core/base/container.h"
-#include "core/base/file.h"
 #include "core/codec/json/json_access.h"
 #include "programs/cli/apply/plan_input.h"
 #include "programs/cli/apply/plan_run.h"
@@ -40,8 +38,7 @@ static json_t *read_backup(const char *path)
     struct err e = {0};
     struct buf text;
     buf_init(&text, FILE_MAX);
-    const enum err_code code =
-        strcmp(path, "-") == 0 ? file_read_fd(STDIN_FILENO, &text, &e) : file_read(path, &text, &e);
+    const enum err_code code = file_text_read_argument(path, &text, &e);
     json_t *file = code == ERR_OK ? json_text_parse(buf_str(&text), &e) : NULL;
     buf_finish(&text);
     if (code != ERR_OK) {

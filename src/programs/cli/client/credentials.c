@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/base/mem.h"
+#include "core/codec/text_encoding.h"
 #include "programs/cli/term/diag.h"
 #include "programs/cli/term/terminal.h"
 
@@ -45,9 +46,11 @@ static enum exit_status run_token_command(struct target *t)
     char *line = NULL;
     size_t size = 0;
     FILE *from = popen(t->token_command, "re"); /* NOLINT(cert-env33-c): the user's command */
-    while (from != NULL && getline(&line, &size, from) >= 0)
+    while (from != NULL && getline(&line, &size, from) >= 0) {
+        const struct str text = text_encoding_strip_bom((struct str){line, strcspn(line, "\r\n")});
         if (t->token == NULL)
-            t->token = mem_dup(line, strcspn(line, "\r\n"));
+            t->token = mem_dup(text.p, text.len);
+    }
     free(line);
     if (from != NULL && pclose(from) == 0 && t->token != NULL && *t->token != '\0')
         return EXIT_STATUS_OK;

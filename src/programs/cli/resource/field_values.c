@@ -2,17 +2,17 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "config/file/file_text.h"
 #include "config/model/fields/fields.h"
 #include "config/model/fields/scalar.h"
 #include "config/model/suggestion.h"
-#include "core/base/file.h"
 #include "core/base/mem.h"
 #include "core/base/time_units.h"
 #include "core/base/utf8.h"
 #include "core/codec/base64.h"
 #include "core/codec/json/json_access.h"
+#include "core/codec/text_encoding.h"
 #include "programs/cli/term/diag.h"
 #include "programs/cli/term/field_text.h"
 
@@ -202,11 +202,6 @@ static enum exit_status set_json(json_t *object, enum model_kind kind, struct st
     return EXIT_STATUS_OK;
 }
 
-static enum err_code read_file(const char *path, struct buf *b, struct err *e)
-{
-    return strcmp(path, "-") == 0 ? file_read_fd(STDIN_FILENO, b, e) : file_read(path, b, e);
-}
-
 /* Drops a trailing newline, except for fields that take the content verbatim. */
 static enum exit_status set_content(json_t *object, enum model_kind kind, struct str key,
                                     struct buf *content)
@@ -224,9 +219,8 @@ static enum exit_status set_content(json_t *object, enum model_kind kind, struct
     }
     if (f != NULL && f->type == FIELDS_JSON)
         return set_json(object, kind, key, text);
-    if (f != NULL && f->type != FIELDS_STRING && f->type != FIELDS_RAW_SOURCE &&
-        str_ends(text, STR("\n")))
-        text = str_slice(text, 0, text.len - 1);
+    if (f != NULL && f->type != FIELDS_STRING && f->type != FIELDS_RAW_SOURCE)
+        text = file_text_without_newline(text);
     return field_values_set(object, kind, key, text);
 }
 
@@ -237,7 +231,8 @@ enum exit_status field_values_read(json_t *object, enum model_kind kind, struct 
     struct buf content;
     buf_init(&content, FILE_MAX);
     const enum exit_status status =
-        read_file(path, &content, &e) == ERR_OK
+        file_text_read_argument(path, &content, &e) == ERR_OK &&
+                text_encoding_check(buf_str(&content), &e) == ERR_OK
             ? set_content(object, kind, key, &content)
             : diag_usage("%.*s: error reading file: %s: %s", STR_ARG(key), path, e.msg);
     buf_finish(&content);

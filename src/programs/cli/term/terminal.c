@@ -14,6 +14,7 @@
 #include "core/base/now.h"
 #include "core/base/str.h"
 #include "core/base/time_units.h"
+#include "core/codec/text_encoding.h"
 
 void terminal_init(void)
 {
@@ -75,7 +76,9 @@ static char *read_line(void)
         free(line);
         return NULL;
     }
-    line[strcspn(line, "\r\n")] = '\0';
+    const struct str text = text_encoding_strip_bom((struct str){line, strcspn(line, "\r\n")});
+    memmove(line, text.p, text.len);
+    line[text.len] = '\0';
     return line;
 }
 

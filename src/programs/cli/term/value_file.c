@@ -1,10 +1,8 @@
 #include "programs/cli/term/value_file.h"
 
 #include <string.h>
-#include <unistd.h>
 
 #include "config/file/file_text.h"
-#include "core/base/file.h"
 #include "core/codec/json/json.h"
 #include "core/codec/text_encoding.h"
 #include "core/codec/yaml/yaml.h"
@@ -15,7 +13,6 @@ enum { FILE_MAX = 64 * 1024 * 1024 };
 json_t *value_file_parse(struct str text, struct err *e)
 {
     size_t begin = 0;
-    text = text_encoding_strip_bom(text);
     while (begin < text.len && strchr(" \t\r\n", text.p[begin]) != NULL)
         begin++;
     return str_starts(str_skip(text, begin), STR("{")) ? json_text_parse(text, e)
@@ -33,8 +30,7 @@ json_t *value_file_read_with(const char *path, json_t *(*parse)(struct str text,
     struct buf text;
     json_t *value = NULL;
     buf_init(&text, FILE_MAX);
-    const enum err_code rc = strcmp(path, "-") == 0 ? file_read_fd(STDIN_FILENO, &text, e)
-                                                    : file_text_read_utf8(path, &text, e);
+    const enum err_code rc = file_text_read_argument(path, &text, e);
     if (rc == ERR_OK && text_encoding_check(buf_str(&text), e) == ERR_OK)
         value = parse(buf_str(&text), e);
     if (value == NULL)

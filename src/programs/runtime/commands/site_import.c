@@ -6,12 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
+#include "config/file/file_text.h"
 #include "core/base/arguments.h"
 #include "core/base/file.h"
 #include "core/base/program_name.h"
 #include "core/codec/json/json_access.h"
+#include "core/codec/text_encoding.h"
 #include "core/codec/yaml/yaml.h"
 #include "programs/runtime/caddy_adapt.h"
 #include "programs/runtime/compiler_client.h"
@@ -29,8 +30,10 @@ struct import {
 static bool read_file(struct import *im, const char *path, struct buf *text)
 {
     struct err e = {0};
-    const enum err_code rc =
-        strcmp(path, "-") == 0 ? file_read_fd(STDIN_FILENO, text, &e) : file_read(path, text, &e);
+    enum err_code rc = file_text_read_argument(path, text, &e);
+    /* Comments may be in a code page, so only UTF-16 and binary files are rejected here. */
+    if (rc == ERR_OK && str_contains(buf_str(text), STR("\0")))
+        rc = text_encoding_check(buf_str(text), &e);
     im->bytes += text->len;
     if (rc == ERR_TOO_LARGE || im->bytes > INPUT_MAX)
         (void)err_set(&im->error, ERR_TOO_LARGE, "%s: the input has over %d MiB", path, INPUT_MIB);

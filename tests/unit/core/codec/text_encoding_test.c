@@ -18,19 +18,12 @@ static void reports_other_encodings(void **state)
         {TEXT("a"), NULL},
         {TEXT("\xef\xbb\xbf"), NULL},
         {TEXT("\xef\xbb\xbfGr\xc3\xbc\xc3\x9f"), NULL},
-        {TEXT("\0"), NULL},
-        {TEXT("\xff\xfe"), "is UTF-16: save it as UTF-8"},
-        {TEXT("\xfe\xff\0a"), "is UTF-16: save it as UTF-8"},
-        {TEXT("a\0b\0"), "is UTF-16: save it as UTF-8"},
-        {TEXT("\0a\0b"), "is UTF-16: save it as UTF-8"},
-        {TEXT("\xff\xfe\0\0a\0\0\0"), "is UTF-32: save it as UTF-8"},
-        {TEXT("\0\0\xfe\xff\0\0\0a"), "is UTF-32: save it as UTF-8"},
-        {TEXT("a\0\0\0"), "is UTF-32: save it as UTF-8"},
-        {TEXT("\0\0\0a"), "is UTF-32: save it as UTF-8"},
-        {TEXT("a\n\xc3\xbc\xfc"), "line 2 column 2: the byte 0xFC is not UTF-8 (in Windows-1252 it "
-                                  "is \"\xc3\xbc\"): save it "
-                                  "as UTF-8"},
-        {TEXT("\x93quoted\x94"), "line 1 column 1: the byte 0x93 is not UTF-8: save it as UTF-8"},
+        {TEXT("\0"), "line 1 column 1: not UTF-8; save it as UTF-8"},
+        {TEXT("\xff\xfe"), "line 1 column 1: not UTF-8; save it as UTF-8"},
+        {TEXT("a\0b\0"), "line 1 column 2: not UTF-8; save it as UTF-8"},
+        {TEXT("\xef\xbb\xbf\xfc"), "line 1 column 1: not UTF-8; save it as UTF-8"},
+        {TEXT("a\n\xc3\xbc\xfc"), "line 2 column 2: not UTF-8; save it as UTF-8"},
+        {TEXT("a\xe2\x82"), "line 1 column 2: not UTF-8; save it as UTF-8"},
     };
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct err e = {0};

@@ -677,12 +677,12 @@ static void test_file_encodings(void **state)
         {{"\xff\xfe"
           "a\0:\0",
           6},
-         ": is UTF-16: save it as UTF-8"},
-        {{"a\0:\0 \0b\0", 8}, ": is UTF-16: save it as UTF-8"},
+         ":1: not UTF-8; save it as UTF-8"},
+        {{"a\0:\0 \0b\0", 8}, ":1: not UTF-8; save it as UTF-8"},
         {{"a: b\nc: Gr\xfc\xdf"
           "e\n",
           13},
-         ":2: the byte 0xFC is not UTF-8 (in Windows-1252 it is \"\xc3\xbc\"): save it as UTF-8"},
+         ":2: not UTF-8; save it as UTF-8"},
     };
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         char path[PATH_BYTES];
@@ -837,9 +837,9 @@ static void test_invalid_resources(void **state)
         {"{modules: [{name: m}]}", "modules[0].payload: is required"},
         {"{modules: [{name: m, payloadFile: none.ts}]}", "none.ts: No such file or directory"},
         {"{modules: [{name: m, payloadFile: empty.ts}]}", "empty.ts is empty"},
-        {"{modules: [{name: m, payloadFile: binary.ts}]}",
-         "binary.ts: line 1 column 1: the byte 0xF8 is not UTF-8"},
-        {"{modules: [{name: m, payloadFile: wide.ts}]}", "wide.ts: is UTF-16: save it as UTF-8"},
+        {"{modules: [{name: m, payloadFile: binary.ts}]}", "binary.ts: line 1 column 1: not UTF-8"},
+        {"{modules: [{name: m, payloadFile: wide.ts}]}",
+         "wide.ts: line 1 column 1: not UTF-8; save it as UTF-8"},
         {"{modules: [{name: m, payloadFile: marked.ts}]}", "marked.ts is empty"},
         {"{modules: [{name: m, payloadFile: \"a\\new.ts\"}]}",
          "modules[0].payloadFile: must not contain control characters; within double quotes"},
