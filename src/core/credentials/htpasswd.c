@@ -140,12 +140,13 @@ bool htpasswd_verify(struct str hash, struct str password)
 bool htpasswd_next(struct str *rest, struct htpasswd_entry *entry)
 {
     while (rest->len > 0) {
-        struct str line = str_slice(*rest, 0, str_index(*rest, '\n', 0));
-        *rest = str_skip(*rest, line.len < rest->len ? line.len + 1 : line.len);
+        size_t len = 0;
+        while (len < rest->len && rest->p[len] != '\n' && rest->p[len] != '\r')
+            len++;
+        const struct str line = str_trim(str_slice(*rest, 0, len));
+        *rest = str_skip(*rest, len);
+        *rest = str_skip(*rest, str_starts(*rest, STR("\r\n")) ? 2 : rest->len > 0 ? 1 : 0);
         entry->line++;
-        while (str_ends(line, STR("\r")))
-            line.len--;
-        line = str_trim(line);
         if (line.len == 0 || line.p[0] == '#')
             continue;
         const size_t colon = str_index(line, ':', 0);

@@ -19,8 +19,8 @@ struct htpasswd_entry {
     size_t line;
 };
 
-/* Consumes the next entry of *rest, past comments and empty lines. Returns false at the end. *entry
- * starts zeroed. */
+/* Consumes the next entry of *rest, past comments and empty lines. A line ends with LF, CRLF or CR.
+ * Returns false at the end. *entry starts zeroed. */
 bool htpasswd_next(struct str *rest, struct htpasswd_entry *entry);
 
 #endif

@@ -44,10 +44,29 @@ static void test_other_texts_are_no_hashes(void **state)
     }
 }
 
+static void test_line_ends(void **state)
+{
+    static const char *const rows[] = {"# a\nada:x\n\nbob:y", "# a\r\nada:x\r\n\r\nbob:y\r\n",
+                                       "# a\rada:x\r\rbob:y\r"};
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct str rest = str_of(rows[i]);
+        struct htpasswd_entry entry = {0};
+        assert_true(htpasswd_next(&rest, &entry));
+        assert_str(entry.hash, "x");
+        assert_true(htpasswd_next(&rest, &entry));
+        assert_str(entry.user, "bob");
+        assert_str(entry.hash, "y");
+        assert_int_equal(entry.line, 4);
+        assert_false(htpasswd_next(&rest, &entry));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_hashes_work_for_callers_only),
+        cmocka_unit_test(test_line_ends),
         cmocka_unit_test(test_other_texts_are_no_hashes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
