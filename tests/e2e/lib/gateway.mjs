@@ -300,6 +300,13 @@ export async function freePort() {
     throw new Error(`all ports from ${first} on are in use`);
 }
 
+// The block below the others is for ports that recorded data names. Waits until no other process holds it.
+export async function claimFixedPorts() {
+    const first = BLOCKS.first - BLOCKS.size;
+    (await until(`port ${first} is free`, () => occupy(first), 600000, 200)).unref();
+    return first + 1;
+}
+
 // An HTTP upstream in this process; handler as for http.createServer.
 export async function withUpstream(handler, fn) {
     const server = http.createServer(handler);

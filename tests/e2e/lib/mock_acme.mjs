@@ -9,6 +9,7 @@ export const problem = (status, type, more = {}, headers = {}) => ({ status, hea
 
 export class MockAcme {
     issuer = new TestCa();
+    directory = ''; // its URL, once it listens
     requests = []; // { path, payload, account, at }
     issued = []; // the names of each certificate
     accounts = 0;
@@ -20,13 +21,13 @@ export class MockAcme {
     validate = () => undefined;
 
     // The given CA issues the certificate of the server itself.
-    static async listen(ca) {
+    static async listen(ca, port = 0) {
         const acme = new MockAcme();
         acme.server = https.createServer(ca.issue(['127.0.0.1']), (req, res) => {
             let text = '';
             req.on('data', (chunk) => (text += chunk)).on('end', () => acme.handle(req.url, text, res));
         });
-        await new Promise((done) => acme.server.listen(0, '127.0.0.1', done));
+        await new Promise((done) => acme.server.listen(port, '127.0.0.1', done));
         acme.url = `https://127.0.0.1:${acme.server.address().port}`;
         acme.directory = `${acme.url}/directory`;
         return acme;

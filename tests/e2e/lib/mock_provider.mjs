@@ -54,7 +54,7 @@ export class MockProvider {
     }
 
     // tls is { cert, key }.
-    async start(tls, host = '127.0.0.1') {
+    async start(tls, host = '127.0.0.1', port = 0) {
         const serve = async (req, res) => {
             const [status, body, headers] = await this.route(req);
             if (status === 0) return req.socket.destroy();
@@ -62,7 +62,7 @@ export class MockProvider {
         };
         this.server = tls ? https.createServer(tls, serve) : http.createServer(serve);
         this.stop = stoppable(this.server);
-        await new Promise((done) => this.server.listen(0, host, done));
+        await new Promise((done) => this.server.listen(port, host, done));
         this.url = `${tls ? 'https' : 'http'}://${host}:${this.server.address().port}`;
         return this;
     }

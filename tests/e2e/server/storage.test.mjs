@@ -5,6 +5,7 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, readdirSync, renameS
 import { join, resolve } from 'node:path';
 import test from 'node:test';
 import { SANITIZED, Gateway, SERVER, temporaryDirectory, until, withGateway } from '../lib/gateway.mjs';
+import { assertHas } from '../lib/stored.mjs';
 
 const RELEASED = resolve('tests/released');
 
@@ -29,13 +30,6 @@ function failsToStart(home, ...command) {
     const run = spawnSync(program, args, { encoding: 'utf8', timeout: 60000 });
     assert.equal(run.status, 1, run.stdout + run.stderr);
     return (run.stdout + run.stderr).split('\n').filter((line) => line !== '' && !/ info /.test(line));
-}
-
-// Every field of want is in got; later versions may add some.
-function assertHas(got, want, where) {
-    if (want === null || typeof want !== 'object') assert.deepEqual(got, want, where);
-    else if (Array.isArray(want)) assert.equal(got?.length, want.length, where);
-    if (want !== null && typeof want === 'object') for (const key of Object.keys(want)) assertHas(got[key], want[key], `${where}.${key}`);
 }
 
 test('a server leaves alone what another has in memory, whose store it cannot see', () => withGateway({ workers: 1 }, async (first) => {
