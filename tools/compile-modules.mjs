@@ -20,7 +20,6 @@ function* problemsOf(file, { optionsSchema: schema, imports }) {
     for (const name of imports) if (!/^(dgate$|dgate\/|node:)/.test(name)) yield `it imports "${name}", but may import only dgate, dgate/*, node:* and, in one line, ./lib/NAME`;
     if (/from "\.\/lib\//.test(readFileSync(testOf(file), 'utf8'))) yield 'its test must not import a library, because a copy has none';
     if (schema === undefined) return yield 'it must export optionsSchema, with $schema: "dgate:options"';
-    if (schema['x-since'] === undefined) yield `its schema needs "x-since": ${storeFormat}`;
     for (const [, since] of JSON.stringify(schema).matchAll(/"x-since":(\d+)/g))
         if (since > storeFormat) yield `"x-since": ${since} is above STORE_FORMAT, which is ${storeFormat}`;
     if (schema.additionalProperties !== false) yield 'its schema needs additionalProperties: false';

@@ -7,7 +7,6 @@ import { canonicalParameters, canonicalValue, isS3, signV4 } from "./lib/sigv4";
 
 export const optionsSchema = {
     $schema: "dgate:options",
-    "x-since": 11,
     description: "Signs upstream requests with AWS Signature Version 4: S3, Lambda function URLs, Bedrock.",
     type: "object",
     additionalProperties: false,

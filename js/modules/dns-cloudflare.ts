@@ -5,7 +5,6 @@ import { Api, credential, possibleZones, type ApiOptions } from "./lib/dns-api";
 
 export const optionsSchema = {
     $schema: "dgate:options",
-    "x-since": 12,
     description: "DNS provider for ACME: Cloudflare.",
     type: "object",
     additionalProperties: false,

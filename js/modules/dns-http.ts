@@ -5,7 +5,6 @@ import { Api, credential, type ApiOptions } from "./lib/dns-api";
 
 export const optionsSchema = {
     $schema: "dgate:options",
-    "x-since": 12,
     description: "DNS provider for ACME: calls an HTTP hook, like lego's `httpreq`.",
     type: "object",
     additionalProperties: false,

@@ -8,7 +8,6 @@ const PAUSE_MS = 100; // at most, times the number of tries
 
 export const optionsSchema = {
     $schema: "dgate:options",
-    "x-since": 12,
     description: "DNS provider for ACME: PowerDNS Authoritative Server.",
     type: "object",
     additionalProperties: false,

@@ -7,7 +7,6 @@ import { signV4 } from "./lib/sigv4";
 
 export const optionsSchema = {
     $schema: "dgate:options",
-    "x-since": 12,
     description: "DNS provider for ACME: Amazon Route 53.",
     type: "object",
     additionalProperties: false,

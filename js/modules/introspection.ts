@@ -7,7 +7,6 @@ import { Backoff, ProviderError } from "./lib/backoff";
 
 export const optionsSchema = {
     $schema: "dgate:options",
-    "x-since": 11,
     description: "Authenticates opaque OAuth 2.0 tokens by token introspection (RFC 7662).",
     type: "object",
     additionalProperties: false,

@@ -18,7 +18,6 @@ const ADD = { type: "object", propertyNames: PATH, additionalProperties: VALUE, 
 
 export const optionsSchema = {
     $schema: "dgate:options",
-    "x-since": 11,
     description: "Adds, renames and removes JSON fields of requests and responses.",
     type: "object",
     additionalProperties: false,

@@ -8,7 +8,6 @@ import { dropToken, secretOf, tokenFor } from "./lib/oauth";
 
 export const optionsSchema = {
     $schema: "dgate:options",
-    "x-since": 11,
     description: "Sends a credential to a service: a stored secret, or an OAuth 2.0 token from client credentials or token exchange.",
     type: "object",
     additionalProperties: false,

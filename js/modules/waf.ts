@@ -5,7 +5,6 @@ import { counter } from "dgate/metrics";
 
 export const optionsSchema = {
     $schema: "dgate:options",
-    "x-since": 11,
     description: "Asks an external web application firewall (WAF), such as ModSecurity, about each request.",
     type: "object",
     additionalProperties: false,

@@ -6,7 +6,6 @@ import { getSecret } from "dgate/state";
 
 export const optionsSchema = {
     $schema: "dgate:options",
-    "x-since": 11,
     "x-buffers": "request",
     description: "Verifies webhook signatures: GitHub, Stripe, Standard Webhooks or plain HMAC.",
     type: "object",

@@ -625,8 +625,8 @@ json_t *model_diff(const struct model_resource *before, const struct model_resou
 json_t *model_merge(const struct model_resource *r, json_t *patch)
     __attribute__((warn_unused_result));
 
-/* Returns the store format that r needs: the highest "since" (config/model/fields/fields.h) of its
- * set fields, at least 1. */
+/* Returns the store format that r needs: the highest "since" of its set fields, policy fields and
+ * built-in modules, or 0. */
 uint64_t model_encode_format(const struct model_resource *r);
 
 /* Returns the reference to r; its strings point into r. */

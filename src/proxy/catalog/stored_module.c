@@ -5,12 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/model/modules/module_source.h"
 #include "core/base/hash.h"
 #include "core/codec/base64.h"
 
-/* Sources that earlier releases accept stay, so that all workers agree on their fingerprints. */
-enum { LARGE_BYTES = 2 * MODULE_SOURCE_OLD_MAX, HASH_SIZE = 17 };
+/* Workers of all releases must use the same limit, to agree on the modules' fingerprints. */
+enum { LARGE_BYTES = 1024 * 1024, HASH_SIZE = 17 };
 
 struct model_resource *stored_module_decode(struct str json, struct err *e)
 {

@@ -7,6 +7,7 @@
 #include "core/base/buf.h"
 #include "core/base/mem.h"
 #include "state/change/stored_resource.h"
+#include "state/commit/format_floor.h"
 
 /* Returns the key's segment after the first skip separators. */
 static struct str segment_of(struct str key, size_t skip)
@@ -99,4 +100,12 @@ bool change_part_is(const struct change_part *e, enum change_command command, en
 bool change_part_is_new(const struct change_part *e, enum change_origin tolerated)
 {
     return e->origin > tolerated;
+}
+
+uint64_t change_part_format(const struct change_part *e)
+{
+    if (e->command != CHANGE_PUT)
+        return 0;
+    const uint64_t format = model_encode_format(e->resource);
+    return format > FORMAT_FLOOR ? format : FORMAT_FLOOR;
 }

@@ -59,4 +59,7 @@ bool change_part_is(const struct change_part *e, enum change_command command, en
  * and of those before it. */
 bool change_part_is_new(const struct change_part *e, enum change_origin tolerated);
 
+/* Returns the store format that a node must read to apply e, or 0 if e puts no resource. */
+uint64_t change_part_format(const struct change_part *e);
+
 #endif

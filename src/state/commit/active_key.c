@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "core/base/now.h"
+#include "state/commit/format_floor.h"
 #include "state/commit/state_machine_op.h"
 #include "state/store/store_encryption.h"
 
@@ -16,7 +17,7 @@ static struct engine_op op_for(const struct keyring_id *id,
     if (id->text[0] != '\0') {
         op.type = ENGINE_PUT;
         op.value = store_encryption_record(id, value);
-        op.format = STORE_ENCRYPTION_FORMAT;
+        op.format = FORMAT_FLOOR;
     }
     return op;
 }
@@ -32,8 +33,6 @@ bool active_key_may_have_changed(const struct engine_applied *applied)
            (applied->key_count == 1 && str_eq(applied->keys[0].key, STORE_ENCRYPTION_RECORD));
 }
 
-/* The proposal is valid for older releases too, so that they stop at its format instead of skipping
- * it as malformed. */
 void active_key_propose(struct engine *g, const struct keyring_id *id, uint64_t revision,
                         const char *change_id, engine_done_fn done, void *user)
 {

@@ -46,8 +46,7 @@ struct engine_op {
     enum store_table table;
     struct str key;   /* DELETE_PREFIX: a complete prefix with its final NUL, as in engine_guard */
     struct str value; /* PUT only */
-    /* PUT into RESOURCES: the store format that the value needs (state/store/store.h); 0: the
-     * first */
+    /* PUT into RESOURCES: the store format that the value needs (state/store/store.h); 0: any */
     uint64_t format;
 };
 

@@ -34,7 +34,7 @@ struct store_read;
 struct store_write;
 
 /* Store format version. A program opens only stores whose format is at most its STORE_FORMAT. A
- * store's format rises only when it holds data that needs the higher one. A release whose resources
+ * store's format rises above state/commit/format_floor.h only while its data needs that. A release whose resources
  * can hold something new must raise STORE_FORMAT. */
 enum { STORE_FORMAT_FIRST = 1, STORE_FORMAT = 16 };
 

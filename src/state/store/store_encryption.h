@@ -11,8 +11,7 @@
 #include "core/encryption/keyring.h"
 #include "state/store/store.h"
 
-/* The store format that the record needs. It keeps older releases out. */
-enum { STORE_ENCRYPTION_FORMAT = 6, STORE_ENCRYPTION_RECORD_SIZE = 32 };
+enum { STORE_ENCRYPTION_RECORD_SIZE = 32 };
 
 /* Builds the record's value. */
 struct str store_encryption_record(const struct keyring_id *id,

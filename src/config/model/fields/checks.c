@@ -76,14 +76,9 @@ static bool is_listed(struct str names, struct str text)
     return false;
 }
 
-bool checks_method_is_basic(struct str text)
-{
-    return is_listed(STR("GET POST PUT PATCH DELETE HEAD OPTIONS CONNECT TRACE * "), text);
-}
-
 bool checks_method_is_known(struct str text)
 {
-    return checks_method_is_basic(text) ||
+    return is_listed(STR("GET POST PUT PATCH DELETE HEAD OPTIONS CONNECT TRACE * "), text) ||
            is_listed(STR("ACL BASELINE-CONTROL BIND CHECKIN CHECKOUT COPY LABEL LINK LOCK MERGE "
                          "MKACTIVITY MKCALENDAR MKCOL MKREDIRECTREF MKWORKSPACE MOVE ORDERPATCH "
                          "PROPFIND PROPPATCH PURGE QUERY REBIND REPORT SEARCH UNBIND UNCHECKOUT "

@@ -22,8 +22,7 @@ enum err_code checks_route_path(struct str text, struct err *e);
 /* An HTTP method in upper case, or "*". */
 enum err_code checks_method(struct str text, struct err *e);
 
-/* Basic: a method of RFC 9110, PATCH or "*". Known: also those of the IANA registry, and PURGE. */
-bool checks_method_is_basic(struct str text);
+/* Returns true for a method of the IANA registry, PURGE or "*". */
 bool checks_method_is_known(struct str text);
 
 /* A domain pattern: not empty, without control characters or spaces. The route compiler checks the

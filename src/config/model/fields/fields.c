@@ -202,3 +202,14 @@ bool fields_is_empty(const struct fields_field *f, const struct model_resource *
         return *(const int64_t *)slot == f->default_int;
     return f->type == FIELDS_STRING && str_of(*(char *const *)slot).len == 0;
 }
+
+int fields_format(struct fields_table table, const struct model_resource *r)
+{
+    int format = 0;
+    for (size_t i = 0; i < table.n; i++) {
+        const struct fields_field *f = &table.v[i];
+        if (f->since > format && f->output != FIELDS_INPUT_ONLY && !fields_is_empty(f, r))
+            format = f->since;
+    }
+    return format;
+}

@@ -45,6 +45,8 @@ enum {
     FIELDS_PEM = 256,        /* certificates and CRLs: private keys are removed (pem_fields.h) */
     /* keeps its stored value when omitted (model_inherit_omitted()) */
     FIELDS_KEEP_IF_OMITTED = 512,
+    /* omitted from the stored form when empty, although the API shows it */
+    FIELDS_STORED_IF_SET = 1024,
     FIELDS_WITH_OPTIONS = 4096, /* STRINGS: an element may be {name, options} */
     FIELDS_NULL_CLEARS = 8192,  /* JSON: null removes the value, and omission keeps it */
 };
@@ -111,7 +113,7 @@ struct fields_field {
     const char *certificate;
     /* Without FIELDS_REQUIRED: the field is required unless this field or group is given. */
     const char *required_unless;
-    int since; /* store format (state/store/store.h) that introduced it; 0: the first */
+    int since; /* the store format that introduced it; 0 up to state/commit/format_floor.h */
     const char *doc;
 };
 
@@ -164,6 +166,9 @@ bool fields_is_required_in(const struct fields_field *f, json_t *input);
 
 /* Returns true if the field of r is empty or has its default. */
 bool fields_is_empty(const struct fields_field *f, const struct model_resource *r);
+
+/* Returns the highest "since" of the fields that r sets, or 0. */
+int fields_format(struct fields_table table, const struct model_resource *r);
 
 /* Returns the canonical text of an ENUM value. */
 const char *fields_choice_text(const struct fields_field *f, int64_t value);

@@ -55,19 +55,19 @@ static const struct fields_choice collection_types[] = {{"document", 0}, {NULL, 
     {                                                                                              \
         .name = (field), .alias = (snake), .type = FIELDS_INT, .output = FIELDS_OMIT_EMPTY,        \
         AT(member), .unit = SCALAR_SHARE, .max = (int64_t)SCALAR_PERCENT * (high),                 \
-        .default_int = (int64_t)SCALAR_PERCENT * (initial), .since = 3, .doc = (text)              \
+        .default_int = (int64_t)SCALAR_PERCENT * (initial), .doc = (text)                          \
     }
 
 #define CANARY_MATCH_FIELD(field, member, text)                                                    \
     {                                                                                              \
         .name = (field), .type = FIELDS_STRING, .output = FIELDS_OMIT_EMPTY, AT(member),           \
-        .max = MODEL_NAME_MAX, .check = policies_checks_name_value, .since = 3, .doc = (text)      \
+        .max = MODEL_NAME_MAX, .check = policies_checks_name_value, .doc = (text)                  \
     }
 
 #define CANARY_ACTION_FIELD(field, snake, member, text)                                            \
     {                                                                                              \
         .name = (field), .alias = (snake), .type = FIELDS_ENUM, .output = FIELDS_OMIT_EMPTY,       \
-        AT(member), .choices = canary_actions, .since = 14, .doc = (text)                          \
+        AT(member), .choices = canary_actions, .doc = (text)                                       \
     }
 
 static const struct fields_field module_fields[] = {
@@ -115,13 +115,11 @@ static const struct fields_field module_fields[] = {
      AT(module.scope),
      .default_int = MODEL_MODULE_SCOPE_ROUTE,
      .choices = module_scopes,
-     .since = 9,
      .doc = "route: each route has its own instance of the module, with its own top-level "
             "variables; namespace: all routes share one"},
-    BOOL_FIELD("background", NULL, module.background, .output = FIELDS_OMIT_EMPTY, .since = 13,
+    BOOL_FIELD("background", NULL, module.background, .output = FIELDS_OMIT_EMPTY,
                .doc = "its timers outlive their request, and end with the module's instance"),
     BOOL_FIELD("workersMode", "workers_mode", module.is_worker, .output = FIELDS_OMIT_EMPTY,
-               .since = 15,
                .doc = "runs the module as Cloudflare Workers would: with bindings, the service "
                       "worker syntax and CF-Connecting-IP"),
     {.name = "bindings",
@@ -129,7 +127,6 @@ static const struct fields_field module_fields[] = {
      .output = FIELDS_OMIT_EMPTY,
      AT(module.bindings),
      .shape = &module_bindings_shape,
-     .since = 15,
      .doc = "with workersMode: the members of env by name, each {value}, {kv}, {service}, "
             "{hyperdrive}, {rateLimit} or {assets}"},
     MODULE_LIMIT_FIELD("cpu", "limits.cpu_ms", cpu_ns, FIELDS_DURATION, NS_PER_HOUR,
@@ -156,7 +153,6 @@ static const struct fields_field module_fields[] = {
      AT(module.schedules),
      .max = CRON_TEXT_MAX,
      .check = cron_check,
-     .since = 6,
      .doc = "cron expressions (five fields, UTC) at which the module's scheduled() is called; at "
             "most 16"},
     {.name = "versionOf",
@@ -167,7 +163,6 @@ static const struct fields_field module_fields[] = {
      AT(module.version_of),
      .max = MODEL_NAME_MAX,
      .check = checks_name,
-     .since = 3,
      .doc = "makes this module a canary of another one in the same namespace, on all its "
             "routes"},
     {.name = "share",
@@ -177,7 +172,6 @@ static const struct fields_field module_fields[] = {
      AT(module.share),
      .unit = SCALAR_SHARE,
      .max = INT64_C(100) * SCALAR_PERCENT,
-     .since = 3,
      .doc = "percentage of callers (or client addresses, without authentication) that get "
             "the canary; the assignment is sticky"},
     CANARY_MATCH_FIELD("header", module.header,
@@ -203,7 +197,6 @@ static const struct fields_field module_fields[] = {
      .output = FIELDS_OMIT_EMPTY,
      .flags = FIELDS_NULL_CLEARS,
      AT(module.options_schema),
-     .since = 6,
      .doc = "JSON Schema of the module's options on a route; null removes it, and omitting it "
             "keeps the stored one"},
     {.name = "compiled",

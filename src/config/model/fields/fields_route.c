@@ -21,7 +21,7 @@ static const struct fields_choice rate_scopes[] = {
 #define FORWARDING_DURATION_FIELD(field, snake, member, text, standard_name, ...)                  \
     {                                                                                              \
         .name = (field), .alias = (snake), .type = FIELDS_DURATION, .output = FIELDS_OMIT_EMPTY,   \
-        AT(route.forwarding.member), .max = NS_PER_DAY, .since = 7, .standard = (standard_name),   \
+        AT(route.forwarding.member), .max = NS_PER_DAY, .standard = (standard_name),               \
         .doc = (text), __VA_ARGS__                                                                 \
     }
 
@@ -56,7 +56,6 @@ static const struct fields_field route_fields[] = {
      AT(route.match.hosts),
      .max = HOST_MAX,
      .check = route_match_check_host,
-     .since = 7,
      .doc = "hosts that the route is limited to, exact or *.suffix; kept if omitted, [] removes "
             "them"},
     {.name = "when",
@@ -66,7 +65,6 @@ static const struct fields_field route_fields[] = {
      .flags = FIELDS_KEEP_IF_OMITTED,
      AT(route.match.when),
      .shape = &route_match_when_shape,
-     .since = 7,
      .doc = "conditions on headers, query and cookies, by name: a value, a list of values, "
             "{regex} or {present}; and clients, a list of IP addresses and CIDR ranges; kept if "
             "omitted, {} removes them"},
@@ -79,7 +77,6 @@ static const struct fields_field route_fields[] = {
      AT(route.match.order),
      .max = ROUTE_MATCH_ORDER_MAX,
      .check = route_match_check_order,
-     .since = 7,
      .doc = "among equally specific routes, the one whose text sorts first wins; kept if omitted"},
     {.name = "listeners",
      .role = FIELDS_MATCHES | FIELDS_RESTRICTS,
@@ -90,12 +87,11 @@ static const struct fields_field route_fields[] = {
      AT(route.listeners),
      .max = MODEL_NAME_MAX,
      .check = checks_name,
-     .since = 7,
      .doc = "listeners that serve the route; omitted: unchanged; empty: proxy.port and "
             "proxy.tls.port"},
     BOOL_FIELD("defaultPorts", "default_ports", route.default_ports,
                .role = FIELDS_MATCHES | FIELDS_RESTRICTS, .output = FIELDS_OMIT_EMPTY,
-               .flags = FIELDS_KEEP_IF_OMITTED, .since = 12,
+               .flags = FIELDS_KEEP_IF_OMITTED,
                .doc = "serve a route that has listeners on proxy.port and proxy.tls.port too; "
                       "omitted: unchanged"),
     BOOL_FIELD("preserveHost", "preserve_host", route.preserve_host, .role = FIELDS_NEUTRAL,
@@ -103,14 +99,14 @@ static const struct fields_field route_fields[] = {
     BOOL_FIELD("stripPath", "strip_path", route.strip_path, .role = FIELDS_NEUTRAL,
                .doc = "strip what precedes the pattern's final wildcard from the path"),
     BOOL_FIELD("rawPath", "raw_path", route.raw_path, .role = FIELDS_NEUTRAL,
-               .output = FIELDS_OMIT_EMPTY, .since = 6,
+               .output = FIELDS_OMIT_EMPTY,
                .doc = "forward the path byte for byte instead of the normalized path"),
     BOOL_FIELD("rawPathFallback", "raw_path_fallback", route.raw_path_fallback,
-               .role = FIELDS_NEUTRAL, .output = FIELDS_OMIT_EMPTY, .since = 12,
+               .role = FIELDS_NEUTRAL, .output = FIELDS_OMIT_EMPTY,
                .doc = "with rawPath: forward the normalized path instead of responding 400 if the "
                       "raw one could leave the route"),
     BOOL_FIELD("redirectHttps", "redirect_https", route.redirect_https, .role = FIELDS_RESTRICTS,
-               .output = FIELDS_OMIT_EMPTY, .flags = FIELDS_KEEP_IF_OMITTED, .since = 10,
+               .output = FIELDS_OMIT_EMPTY, .flags = FIELDS_KEEP_IF_OMITTED,
                .doc = "redirect plain HTTP requests to HTTPS; omitted: unchanged"),
     {.name = "redirectHttpsStatus",
      .role = FIELDS_NEUTRAL,
@@ -122,7 +118,6 @@ static const struct fields_field route_fields[] = {
      .default_int = 307,
      .min = 301,
      .max = 308,
-     .since = 16,
      .doc = "status with which redirectHttps or proxy.redirect_https redirects: 301, 307 or 308; "
             "omitted: unchanged"},
     {.name = "service",
@@ -142,7 +137,6 @@ static const struct fields_field route_fields[] = {
      .output = FIELDS_OMIT_EMPTY,
      AT(route.forwarding.backends),
      .shape = &backends_shape,
-     .since = 7,
      .doc = "instead of service: a list of {service, weight, policies} or {status, weight}, of "
             "which each request gets one by weight"},
     FORWARDING_DURATION_FIELD("totalTimeout", "total_timeout_ms", total_timeout_ns,
@@ -160,7 +154,6 @@ static const struct fields_field route_fields[] = {
      .output = FIELDS_OMIT_EMPTY,
      AT(route.forwarding.idle_timeout_ns),
      .max = NS_PER_DAY,
-     .since = 12,
      .doc = "timeout between two reads of the response; it also extends "
             "limits.tunnel_idle_timeout_ms; 0: the service's"},
     {.name = "retries",
@@ -172,7 +165,6 @@ static const struct fields_field route_fields[] = {
      .default_int = -1,
      .min = -1,
      .max = 100,
-     .since = 7,
      .doc = "maximum retries, capped by limits.retries_max; -1: the service's"},
     {.name = "retryOn",
      .role = FIELDS_NEUTRAL,
@@ -182,7 +174,6 @@ static const struct fields_field route_fields[] = {
      AT(route.forwarding.retry_on),
      .min = 400,
      .max = 599,
-     .since = 7,
      .doc = "response statuses after which an idempotent request is retried"},
     {.name = "retryMethods",
      .role = FIELDS_NEUTRAL,
@@ -193,7 +184,6 @@ static const struct fields_field route_fields[] = {
      AT(route.forwarding.retry_methods),
      .max = MODEL_NAME_MAX,
      .check = backends_check_retry_method,
-     .since = 12,
      .doc = "methods such as POST that are retried like idempotent ones; the upstream may then "
             "process a request twice"},
     FORWARDING_DURATION_FIELD("retryTimeout", "retry_timeout_ms", retry_timeout_ns,
@@ -217,7 +207,6 @@ static const struct fields_field route_fields[] = {
      .output = FIELDS_OMIT_EMPTY,
      .flags = FIELDS_NULL_CLEARS,
      AT(route.module_options),
-     .since = 6,
      .doc = "options of the modules, by module name; if omitted, a module that is listed only by "
             "name keeps its stored options"},
     {.name = "skipModules",
@@ -230,7 +219,6 @@ static const struct fields_field route_fields[] = {
      AT(route.skip_modules),
      .max = MODEL_NAME_MAX,
      .check = checks_name,
-     .since = 11,
      .doc = "names in the namespace's modules that do not run on this route"},
     {.name = "guards",
      .role = FIELDS_RESTRICTS,
@@ -239,7 +227,6 @@ static const struct fields_field route_fields[] = {
      .flags = FIELDS_KEEP_IF_OMITTED,
      AT(route.guards),
      .shape = &guard_modules_shape,
-     .since = 14,
      .doc = "true, or a list of modules that admit or reject requests: access, auth and these "
             "modules run before every responder, and also cover other spellings of the paths"},
     {.name = "rateLimit",
@@ -281,14 +268,12 @@ static const struct fields_field route_fields[] = {
      AT(route.rates.windows),
      .max = RATE_LIMITS_TEXT_MAX,
      .check = rate_limits_check_window,
-     .since = 7,
      .doc = "rate limits that all apply, such as 10/1s or \"1000/1h burst 50\"; at most 8; "
             "omitted: unchanged, as are an omitted limitBy, rateScope, rateBlock and rateHeaders"},
     {.name = "rateScope",
      .role = FIELDS_LIMIT_OPTION,
      .works_on_tcp = true,
      .alias = "rate_scope",
-     .since = 4,
      .type = FIELDS_ENUM,
      .output = FIELDS_OMIT_EMPTY,
      AT(route.rate_scope),
@@ -298,7 +283,6 @@ static const struct fields_field route_fields[] = {
      .role = FIELDS_LIMIT_OPTION,
      .works_on_tcp = true,
      .alias = "rate_block",
-     .since = 4,
      .type = FIELDS_INT,
      .output = FIELDS_OMIT_EMPTY,
      AT(route.rate_block),
@@ -336,7 +320,6 @@ static const struct fields_field route_fields[] = {
      .flags = FIELDS_KEEP_IF_OMITTED,
      AT(route.rates.ipv6_prefix),
      .max = RATE_LIMITS_IPV6_BITS,
-     .since = 7,
      .doc = "prefix length by which these limits count IPv6 clients, such as 64; 0: "
             "proxy.limit_ipv6_prefix; omitted: unchanged"},
     {.name = "limitGroup",
@@ -349,7 +332,6 @@ static const struct fields_field route_fields[] = {
      AT(route.rates.group),
      .max = MODEL_NAME_MAX,
      .check = rate_limits_check_group,
-     .since = 12,
      .doc = "routes of a namespace with the same group and equal limits share the counts of "
             "rateLimit, rateWindows and maxConcurrent; empty: the route counts alone"},
     {.name = "sharedLimits",
@@ -362,7 +344,6 @@ static const struct fields_field route_fields[] = {
      AT(route.rates.shared),
      .max = MODEL_NAME_MAX,
      .check = rate_limits_check_name,
-     .since = 7,
      .doc = "names in the namespace's rateLimits that also apply; at most 8; omitted: unchanged"},
     {.name = "rateHeaders",
      .role = FIELDS_LIMIT_OPTION,
@@ -372,7 +353,6 @@ static const struct fields_field route_fields[] = {
      .output = FIELDS_OMIT_EMPTY,
      AT(route.rates.headers),
      .choices = rate_limits_header_choices,
-     .since = 7,
      .doc = "response headers with the remaining quota; standard: RateLimit and RateLimit-Policy; "
             "legacy: X-RateLimit-*; kong: those of Kong"},
     BODY_MAX_FIELD(route.max_request_body,
@@ -386,7 +366,6 @@ static const struct fields_field route_fields[] = {
      .output = FIELDS_OMIT_EMPTY,
      AT(route.docs.summary),
      .max = ROUTE_PARAMETERS_SUMMARY_MAX,
-     .since = 8,
      .doc = "short description of the route's operation"},
     {.name = "description",
      .role = FIELDS_NEUTRAL,
@@ -394,7 +373,6 @@ static const struct fields_field route_fields[] = {
      .output = FIELDS_OMIT_EMPTY,
      AT(route.docs.description),
      .max = ROUTE_PARAMETERS_DESCRIPTION_MAX,
-     .since = 8,
      .doc = "long description of the route's operation"},
     {.name = "parameters",
      .role = FIELDS_NEUTRAL,
@@ -402,7 +380,6 @@ static const struct fields_field route_fields[] = {
      .output = FIELDS_OMIT_EMPTY,
      AT(route.docs.parameters),
      .shape = &route_parameters_shape,
-     .since = 8,
      .doc = "parameter descriptions: a list of {name, in, description, required}, where in is "
             "path, query, header or cookie; style, explode and schema tell MCP tools how to send "
             "a value; only the validate policy checks requests"},

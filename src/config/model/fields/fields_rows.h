@@ -67,8 +67,7 @@ enum { TEXT_MAX = 2048, SECRET_MAX = 65536, HOST_MAX = 253 };
 #define POLICIES_FIELD(member, text)                                                               \
     {                                                                                              \
         .name = "policies", .role = FIELDS_HAS_GUARDS, .works_on_tcp = true,                       \
-        .type = FIELDS_POLICIES, .output = FIELDS_OMIT_EMPTY, AT(member), .since = 3,              \
-        .doc = (text)                                                                              \
+        .type = FIELDS_POLICIES, .output = FIELDS_OMIT_EMPTY, AT(member), .doc = (text)            \
     }
 #define PEM_FILE "only a configuration file can name a file; give the PEM text instead"
 

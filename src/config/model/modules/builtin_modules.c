@@ -69,6 +69,16 @@ json_t *builtin_modules_schemas(void)
     return all;
 }
 
+bool builtin_modules_are_used(const struct model_resource *r)
+{
+    bool found = false;
+    struct module_uses uses = module_uses_of(r);
+    for (size_t i = 0; i < uses.n && !found; i++)
+        found = builtin_modules_find(str_of(uses.v[i].module)) != NULL;
+    vec_finish(&uses);
+    return found;
+}
+
 int builtin_modules_format(const struct model_resource *r)
 {
     int format = 0;

@@ -33,7 +33,9 @@ json_t *builtin_modules_schema(const char *name);
 /* Returns a new object of all schemas, by name. */
 json_t *builtin_modules_schemas(void) __attribute__((warn_unused_result));
 
-/* Returns the store format that the built-in modules which r uses need, or 0 if it uses none. */
+bool builtin_modules_are_used(const struct model_resource *r);
+
+/* Returns the highest "x-since" of the built-in modules and options that r uses, or 0. */
 int builtin_modules_format(const struct model_resource *r);
 
 /* Returns "dgate:a, dgate:b", which the caller frees. */

@@ -7,7 +7,7 @@
 #include "core/base/container.h"
 #include "core/codec/json/json_access.h"
 
-enum { PATH_SIZE = 1024, KV_ID_MAX = 64, TEXT_MAX = 2 * 1024 * 1024, RATE_LIMIT_FORMAT = 16 };
+enum { PATH_SIZE = 1024, KV_ID_MAX = 64, TEXT_MAX = 2 * 1024 * 1024 };
 
 static bool is_any(const json_t *v)
 {
@@ -154,15 +154,6 @@ static json_t *schema(void)
 }
 
 const struct fields_shape module_bindings_shape = {read_bindings, schema};
-
-int module_bindings_format(const struct model_module *m)
-{
-    json_each_member (name, binding, m->bindings) {
-        if (json_object_get(binding, "rateLimit") != NULL)
-            return RATE_LIMIT_FORMAT;
-    }
-    return 0;
-}
 
 void module_bindings_adapt_compiled(const struct model_module *m)
 {

@@ -7,9 +7,6 @@
 
 extern const struct fields_shape module_bindings_shape;
 
-/* Returns the store format that the kinds of its bindings need, or 0. */
-int module_bindings_format(const struct model_module *m);
-
 /* Adapts a new compiled form to Workers mode, if the module has it. The targets of service bindings
  * become imports, and so libraries of the module's routes. */
 void module_bindings_adapt_compiled(const struct model_module *m);

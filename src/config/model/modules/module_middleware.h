@@ -4,9 +4,6 @@
 
 #include "config/model/model.h"
 
-/* The store format that has such modules. An older worker would skip them before "respond". */
-enum { MODULE_MIDDLEWARE_FORMAT = 16 };
-
 /* m may be NULL. */
 static inline bool module_middleware_is_used(const struct model_module *m)
 {

@@ -7,8 +7,6 @@
 enum {
     /* The limit without the source map and WebAssembly; MODEL_SOURCE_MAX includes them. */
     MODULE_SOURCE_CODE_MAX = 4 * 1024 * 1024,
-    /* The limit before store format 6, which included the source map. */
-    MODULE_SOURCE_OLD_MAX = 512 * 1024,
     /* The highest limit of all WebAssembly files in a source, once decoded. */
     MODULE_SOURCE_WASM_MAX = 32 * 1024 * 1024,
 };

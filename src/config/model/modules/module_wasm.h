@@ -9,10 +9,7 @@
 
 #include "config/model/model.h"
 
-enum {
-    MODULE_WASM_FILES_MAX = 64,
-    MODULE_WASM_FORMAT = 13, /* the store format that has such modules */
-};
+enum { MODULE_WASM_FILES_MAX = 64 };
 
 #define MODULE_WASM_PREFIX "//# wasm "
 

@@ -6,8 +6,6 @@
 
 #include "config/model/model.h"
 
-enum { OPTIONS_SCHEMA_FORMAT = 11 }; /* the first store format whose programs apply it */
-
 /* Returns the schema in a module's compiled form, borrowed, or NULL. */
 json_t *options_schema_of(const json_t *compiled);
 

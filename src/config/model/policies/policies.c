@@ -151,48 +151,24 @@ void policies_each_reference(const json_t *policies, policies_reference_fn fn, v
     }
 }
 
-/* Returns the store format that a value of the field needs. */
-static int format_of(const struct policies_field *f, const json_t *value)
+static int raise_format(struct policies_table table, int format, const json_t *policies)
 {
-    enum { LISTS_SINCE = 8 };
-    if (f->allows_list && json_is_array(value))
-        return LISTS_SINCE;
-    if (f->type == POLICIES_PERCENT && json_is_real(value) && f->since < f->fractions_since)
-        return f->fractions_since;
-    const int for_variables = f->has_variables ? policies_variables_format(value) : 0;
-    if (for_variables > f->since)
-        return for_variables;
-    return value != NULL ? f->since : 0;
-}
-
-static int raise_format(int format, const json_t *policies)
-{
-    const struct policies_table table = policies_fields();
     for (size_t i = 0; i < table.n; i++) {
         const struct policies_field *f = &table.v[i];
-        if (f->since <= format && f->type != POLICIES_PERCENT && !f->allows_list &&
-            !f->has_variables)
-            continue;
-        const int needed = format_of(f, policies_value_at(policies, f->path));
-        format = needed > format ? needed : format;
-    }
-    for (size_t i = 0; policy_schemas[i] != NULL; i++) {
-        const struct policy_schema *s = policy_schemas[i];
-        const int needed =
-            s->format != NULL ? s->format(policies_value_at(policies, s->fields[0].path)) : 0;
-        format = needed > format ? needed : format;
+        if (f->since > format && policies_value_at(policies, f->path) != NULL)
+            format = f->since;
     }
     return format;
 }
 
-int policies_format(const struct model_resource *r)
+int policies_format(struct policies_table table, const struct model_resource *r)
 {
     if (r->kind != MODEL_ROUTE)
-        return r->kind == MODEL_NAMESPACE ? raise_format(0, r->namespace.policies) : 0;
-    int format = raise_format(0, r->route.policies);
+        return r->kind == MODEL_NAMESPACE ? raise_format(table, 0, r->namespace.policies) : 0;
+    int format = raise_format(table, 0, r->route.policies);
     for (size_t i = 0; i < backends_count(&r->route); i++) {
         const json_t *policies = backends_at(&r->route, i).policies;
-        format = policies != NULL ? raise_format(format, policies) : format;
+        format = policies != NULL ? raise_format(table, format, policies) : format;
     }
     return format;
 }

@@ -57,12 +57,11 @@ struct policies_field {
     const char *alias; /* standard name for the last part of path, accepted on input; or NULL */
     enum policies_type type;
     bool required;
-    bool is_main;        /* a site may write only its value in place of the section */
-    bool is_size;        /* INT: bytes, which may be written with a unit */
-    bool allows_zero;    /* PERCENT */
-    int fractions_since; /* PERCENT: the store format that introduced fractions */
-    int64_t min;         /* INT; DURATION in ns */
-    int64_t max;         /* the same; for strings, in bytes; a SECTION may be a list of so many */
+    bool is_main;     /* a site may write only its value in place of the section */
+    bool is_size;     /* INT: bytes, which may be written with a unit */
+    bool allows_zero; /* PERCENT */
+    int64_t min;      /* INT; DURATION in ns */
+    int64_t max;      /* the same; for strings, in bytes; a SECTION may be a list of so many */
     policies_check_fn check;      /* validates each string; may be NULL */
     policies_check_fn check_name; /* validates each key of a MAP */
     const char *name_pattern;     /* MAP: tells editors the same as a regular expression; or NULL */
@@ -71,7 +70,7 @@ struct policies_field {
     policies_check_fn check_new;
     /* JSON: read gives its members their canonical names, and schema is for editors. May be NULL. */
     const struct fields_shape *shape;
-    bool allows_list;   /* STRING: also a list of them, since store format 8 */
+    bool allows_list;   /* STRING: also a list of them */
     bool has_variables; /* STRING, MAP: values are templates (policies_variables.h) */
     /* STRING, or STRINGS in a LIST: names a resource of this kind in the same namespace, or a shared service */
     bool is_reference;
@@ -100,7 +99,7 @@ struct policies_field {
     const char *default_value;
     const char *default_text; /* for the manual: describes a default that is not a value */
     const char *doc;
-    int since; /* store format that introduced it; 0: as old as policies */
+    int since; /* as in struct fields_field */
 };
 
 struct policies_table {
@@ -142,8 +141,6 @@ struct policy_schema {
     void (*add_guards)(const json_t *section, json_t *names);
     /* NULL: the policy is no responder. */
     enum policies_response (*response)(const json_t *section);
-    /* Returns the store format that members of the section's JSON and LIST fields need. May be NULL. */
-    int (*format)(const json_t *section);
 };
 
 /* All schemas, ending with NULL. Defined by proxy/policies/policy_schemas.c, which is built into
@@ -191,8 +188,8 @@ json_t *policies_read(json_t *value, const struct policies_input *in)
 /* Calls fn for each resource that policies (may be NULL) refers to. */
 void policies_each_reference(const json_t *policies, policies_reference_fn fn, void *user);
 
-/* Returns the store format that r's policy fields need; 0 if none is newer than policies. */
-int policies_format(const struct model_resource *r);
+/* Returns the highest "since" of the policy fields that r sets, or 0. */
+int policies_format(struct policies_table table, const struct model_resource *r);
 
 /* Returns the JSON Schema of the field. Only input has aliases. */
 json_t *policies_schema(bool with_aliases) __attribute__((warn_unused_result));

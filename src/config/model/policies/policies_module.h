@@ -19,11 +19,10 @@
      .is_reference = true,                                                                         \
      .kind = MODEL_MODULE,                                                                         \
      .check_target = (check_fn),                                                                   \
-     .since = 11,                                                                                  \
      .doc = "module in the same namespace that exports " handler},                                 \
     {                                                                                              \
         .path = section ".options", .type = POLICIES_JSON, .max = MODULE_OPTIONS_MAX,              \
-        .shape = &policies_module_options, .default_text = "none", .since = 11,                    \
+        .shape = &policies_module_options, .default_text = "none",                                 \
         .doc = "the module's ctx.options, which its optionsSchema checks"                          \
     }
 

@@ -237,8 +237,8 @@ static json_t *read_bool(struct reading *r, const json_t *value, const char *at)
     return NULL;
 }
 
-/* Older releases do not read the unit d. */
-static json_t *stored_duration(struct str text, int64_t ns)
+/* The canonical form has no unit d. File fingerprints cover it. */
+static json_t *canonical_duration(struct str text, int64_t ns)
 {
     if (!str_contains(text, STR("d")))
         return json_text_string(text);
@@ -263,7 +263,7 @@ static json_t *read_duration(struct reading *r, const struct policies_field *f, 
                (long long)(f->min / (in_ms ? NS_PER_MS : NS_PER_S)), in_ms ? "ms" : "s",
                (long long)(f->max / NS_PER_S));
     } else {
-        return stored_duration(json_text_str(value), ns);
+        return canonical_duration(json_text_str(value), ns);
     }
     return NULL;
 }

@@ -1,10 +1,8 @@
 #include "config/model/policies/policies_variables.h"
 
-#include "core/codec/json/json_access.h"
-
 static const struct variable_row rows[VARIABLE_COUNT] = {
     [VARIABLE_NONE] = {.name = "", .flags = VARIABLE_ENCODED},
-#define X(id, name, getter, flags, since, doc) [VARIABLE_##id] = {name, doc, flags, since},
+#define X(id, name, getter, flags, doc) [VARIABLE_##id] = {name, doc, flags},
 #include "config/model/policies/policies_variables.def"
 #undef X
 };
@@ -66,24 +64,4 @@ bool policies_variables_has(struct str template, enum variable_flag flag)
             return true;
     }
     return false;
-}
-
-static int raise_format(int format, struct str template)
-{
-    struct str literal;
-    struct str name;
-    while (policies_variables_next(&template, &literal, &name)) {
-        const int since = rows[policies_variables_find(name).id].since;
-        format = since > format ? since : format;
-    }
-    return format;
-}
-
-int policies_variables_format(const json_t *value)
-{
-    json_t *map = json_text_unconst(value);
-    int format = raise_format(0, json_text_str(value));
-    json_each_member (name, member, map)
-        format = raise_format(format, json_text_str(member));
-    return format;
 }

@@ -28,7 +28,6 @@ struct variable_row {
     const char *name;
     const char *doc;
     unsigned flags;
-    int since; /* the store format whose templates have it */
 };
 
 /* A resolved name. */
@@ -58,9 +57,5 @@ bool policies_variables_next(struct str *rest, struct str *literal, struct str *
 
 /* Returns true if the template has a variable with that flag. */
 bool policies_variables_has(struct str template, enum variable_flag flag);
-
-/* Returns the store format that has all variables of a template or of a map of them, or 0 if every
- * format does. Older releases would take newer variables as empty. value may be NULL. */
-int policies_variables_format(const json_t *value);
 
 #endif

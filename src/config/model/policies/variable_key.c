@@ -2,9 +2,6 @@
 
 #include "config/model/model.h"
 #include "core/codec/http/http_head.h"
-#include "core/codec/json/json_access.h"
-
-enum { CALLER_SINCE = 3, VARIABLES_SINCE = 14 };
 
 #define OR_VARIABLE                                                                                \
     ", or one variable such as \"{request.client}\", \"{request.cookie.NAME}\" or "                \
@@ -85,26 +82,4 @@ enum err_code variable_key_check_hash(struct str text, struct err *e)
     if (has_invalid_name(v))
         return err_set(e, ERR_INVALID, "the header or cookie name is not valid");
     return ERR_OK;
-}
-
-static int format_of(struct str key)
-{
-    if (str_starts(key, STR("{")))
-        return VARIABLES_SINCE;
-    return str_eq(key, STR(MODEL_LIMIT_BY_CALLER)) ? CALLER_SINCE : 0;
-}
-
-int variable_key_format(const struct model_resource *r)
-{
-    if (r->kind == MODEL_ROUTE)
-        return format_of(str_of(r->route.limit_by));
-    if (r->kind == MODEL_SERVICE)
-        return format_of(str_of(r->service.hash_on));
-    json_t *limits = r->kind == MODEL_NAMESPACE ? r->namespace.rate_limits : NULL;
-    int format = 0;
-    json_each_member (name, value, limits) {
-        const int needed = format_of(json_text_member(value, "limitBy"));
-        format = needed > format ? needed : format;
-    }
-    return format;
 }

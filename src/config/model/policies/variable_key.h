@@ -6,8 +6,6 @@
 #include "config/model/policies/policies_variables.h"
 #include "core/base/err.h"
 
-struct model_resource;
-
 /* Every name of the client address gives VARIABLE_CLIENT, and so does an empty text. The limit key
  * "route" gives VARIABLE_NONE. */
 struct variable variable_key_of_limit(struct str text);
@@ -15,8 +13,5 @@ struct variable variable_key_of_hash(struct str text);
 
 enum err_code variable_key_check_limit(struct str text, struct err *e);
 enum err_code variable_key_check_hash(struct str text, struct err *e);
-
-/* Returns the store format that the keys of r need, or 0 if every format has them. */
-int variable_key_format(const struct model_resource *r);
 
 #endif

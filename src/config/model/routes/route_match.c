@@ -83,15 +83,6 @@ enum err_code route_match_check_order(struct str text, struct err *e)
                                  : ERR_OK;
 }
 
-bool route_match_has_regex_path(const struct model_route *r)
-{
-    for (size_t i = 0; i < r->paths.n; i++) {
-        if (r->paths.v[i][0] == '~')
-            return true;
-    }
-    return false;
-}
-
 /* --- when --- */
 
 struct reader {

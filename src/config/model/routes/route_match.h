@@ -59,7 +59,4 @@ bool route_match_conflict(const struct model_route *a, const struct model_route 
 bool route_match_fields_conflict(const struct model_route_match *a,
                                  const struct model_route_match *b);
 
-/* Returns true if a path is "~REGEX". */
-bool route_match_has_regex_path(const struct model_route *r);
-
 #endif

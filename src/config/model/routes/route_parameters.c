@@ -90,16 +90,6 @@ bool route_parameters_allows_style(struct str location, struct str style)
     return false;
 }
 
-bool route_parameters_have_formats(const json_t *parameters)
-{
-    json_each (p, parameters) {
-        if (json_object_get(p, "style") != NULL || json_object_get(p, "explode") != NULL ||
-            json_object_get(p, "schema") != NULL)
-            return true;
-    }
-    return false;
-}
-
 static void read_format(struct reader *d, json_t *given, json_t *out)
 {
     json_t *style = json_object_get(given, "style");

@@ -19,7 +19,4 @@ extern const struct fields_shape route_parameters_shape;
 /* Returns true if a parameter in that location can have the style. */
 bool route_parameters_allows_style(struct str location, struct str style);
 
-/* Returns true if a parameter has style, explode or schema, which need store format 12. */
-bool route_parameters_have_formats(const json_t *parameters);
-
 #endif

@@ -24,11 +24,6 @@ bool service_url_is_tcp(struct str text)
     return str_starts_nocase(text, STR("tcp://")) || str_starts_nocase(text, STR("tls://"));
 }
 
-bool service_url_is_transport(struct str text)
-{
-    return service_url_is_tcp(text) || str_starts_nocase(text, STR("unix:"));
-}
-
 static enum err_code check_socket(const struct service_url_socket *s, struct err *e)
 {
     enum { BASE_MEMORY = 1 << 16 };

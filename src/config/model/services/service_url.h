@@ -20,9 +20,6 @@ bool service_url_is_tcp(struct str text);
 /* Validates any URL of a service. */
 enum err_code service_url_check(struct str text, struct err *e);
 
-/* Returns true if the URL has one of the three schemes, which need store format 7. */
-bool service_url_is_transport(struct str text);
-
 /* Writes a key that the URLs of one server share, such as "localhost:3000". Returns the URL's path,
  * which is empty for "/". */
 enum { SERVICE_URL_ENDPOINT_SIZE = 272 };

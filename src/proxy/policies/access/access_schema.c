@@ -113,7 +113,6 @@ static const struct policies_field fields[] = {
      .type = POLICIES_STRINGS,
      .max = POLICIES_NAME_MAX,
      .check = check_country,
-     .since = 12,
      .doc = "codes of countries to allow in addition to allow, such as DE; needs proxy.geoip_file"},
     {.path = "access.denyCountries",
      .guard = POLICIES_RULES,
@@ -121,14 +120,12 @@ static const struct policies_field fields[] = {
      .type = POLICIES_STRINGS,
      .max = POLICIES_NAME_MAX,
      .check = check_country,
-     .since = 12,
      .doc = "codes of countries to reject; takes precedence over both allow lists; needs "
             "proxy.geoip_file"},
     {.path = "access.clientSubject",
      .guard = POLICIES_RULE,
      .type = POLICIES_STRING,
      .max = 1024,
-     .since = 8,
      .doc = "regular expression for the whole subject of the mTLS client certificate, such as "
             "CN=ada,O=Example; clients without a certificate are rejected"},
     {.path = "access.clientIntermediates",
@@ -136,7 +133,6 @@ static const struct policies_field fields[] = {
      .type = POLICIES_INT,
      .max = 100,
      .default_text = "no limit",
-     .since = 8,
      .doc = "maximum intermediate CAs between an mTLS client certificate and its root CA"},
 };
 

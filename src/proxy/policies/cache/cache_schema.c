@@ -41,7 +41,6 @@ static const struct policies_field fields[] = {
     {.path = "cache.fillOnRange",
      .type = POLICIES_BOOL,
      .default_value = "false",
-     .since = 12,
      .doc = "after a range request that misses, fetch and store the whole response in the "
             "background"},
     {.path = "cache.credentialHeaders",
@@ -49,7 +48,6 @@ static const struct policies_field fields[] = {
      .max = POLICIES_NAME_MAX,
      .check = policies_checks_header_name,
      .default_text = "none",
-     .since = 9,
      .doc = "request headers that identify a caller, in addition to the usual ones such as "
             "Authorization and X-Api-Key"},
 };

@@ -101,7 +101,6 @@ static const struct policies_field fields[] = {
     {.path = "cors.anyOriginWithCredentials",
      .type = POLICIES_BOOL,
      .default_value = "false",
-     .since = 8,
      .doc = "permit credentials with origin \"*\": every site can then act as the user"},
     {.path = "cors.maxAge",
      .type = POLICIES_DURATION,

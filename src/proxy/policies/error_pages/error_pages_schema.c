@@ -102,7 +102,6 @@ static enum err_code check_path(struct str text, struct err *e)
 static const struct policies_field fields[] = {
     {.path = "errorPages",
      .type = POLICIES_SECTION,
-     .since = 12,
      .doc = "custom error pages for browsers, and the format of JSON errors"},
     {.path = "errorPages.html",
      .type = POLICIES_MAP,
@@ -240,39 +239,8 @@ static void check_error_pages(struct policies_rules *r, const json_t *section)
         policies_rules_conflict(r, "errorPages.timeout", "has no effect without files or paths");
 }
 
-/* Before format 14, pages had four request variables. */
-static bool has_newer_variable(struct str text)
-{
-    struct str literal;
-    struct str name;
-    while (policies_variables_next(&text, &literal, &name)) {
-        const enum variable_id id = policies_variables_find(name).id;
-        if (policies_variables_is_for_pages(id) && !str_ends(literal, STR("$")) &&
-            id != VARIABLE_ID && id != VARIABLE_HOST && id != VARIABLE_PATH &&
-            id != VARIABLE_CLIENT)
-            return true;
-    }
-    return false;
-}
-
-static int format_of(const json_t *section)
-{
-    enum { ALL_VARIABLES_SINCE = 14 };
-    json_t *pages = json_object_get(section, "html");
-    const json_t *json = json_object_get(section, "json");
-    struct buf text;
-    buf_init(&text, JSON_MAX);
-    bool is_newer =
-        json != NULL && json_text_write(&text, json) && has_newer_variable(buf_str(&text));
-    buf_finish(&text);
-    json_each_member (name, value, pages)
-        is_newer |= has_newer_variable(json_text_str(value));
-    return is_newer ? ALL_VARIABLES_SINCE : 0;
-}
-
 const struct policy_schema error_pages_schema = {
     .fields = fields,
     .field_count = ARRAY_LEN(fields),
     .check = check_error_pages,
-    .format = format_of,
 };

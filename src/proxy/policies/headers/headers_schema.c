@@ -7,7 +7,6 @@
 #include "config/model/fields/fields.h"
 #include "config/model/policies/policies_checks.h"
 #include "config/model/policies/policies_rules.h"
-#include "config/model/policies/policies_variables.h"
 #include "config/model/services/service_sharing.h"
 #include "core/base/container.h"
 #include "core/codec/http/http_head.h"
@@ -119,14 +118,12 @@ static const struct policies_field fields[] = {
     {.path = "headers.request.secrets",
      .type = POLICIES_LIST,
      .max = 16,
-     .since = 9,
      .doc = "up to 16 headers whose values come from secrets, replacing any of the same name"},
     {.path = "headers.request.secrets.name",
      .type = POLICIES_STRING,
      .required = true,
      .max = POLICIES_NAME_MAX,
      .check = policies_checks_settable_header,
-     .since = 9,
      .doc = "name of the header"},
     {.path = "headers.request.secrets.secret",
      .type = POLICIES_STRING,
@@ -137,13 +134,11 @@ static const struct policies_field fields[] = {
      .kind = MODEL_SECRET,
      .check_target = check_secret,
      .is_target_check_new = true, /* the secret can change later; a restore must still work */
-     .since = 9,
      .doc = "name of the secret that holds its value"},
     {.path = "headers.request.secrets.prefix",
      .type = POLICIES_STRING,
      .max = POLICIES_NAME_MAX,
      .check = check_prefix,
-     .since = 9,
      .doc = "literal text before the value, such as \"Bearer \""},
     {.path = "headers.request.secrets.services",
      .type = POLICIES_STRINGS,
@@ -152,7 +147,6 @@ static const struct policies_field fields[] = {
      .is_reference = true,
      .kind = MODEL_SERVICE,
      .default_text = "any service that gets the request",
-     .since = 14,
      .doc = "the only services that get the header"},
     {.path = "headers.response",
      .is_main = true,
@@ -181,14 +175,12 @@ static const struct policies_field fields[] = {
     {.path = "headers.response.byStatus",
      .type = POLICIES_LIST,
      .max = 16,
-     .since = 12,
      .doc = "up to 16 further changes, each for some statuses; all that match apply, in order"},
     {.path = "headers.response.byStatus.status",
      .type = POLICIES_JSON,
      .required = true,
      .max = 1024,
      .shape = &statuses_shape,
-     .since = 12,
      .doc = "statuses and classes of the responses to change, such as [2xx, 304]"},
     {.path = "headers.response.byStatus.set",
      .type = POLICIES_MAP,
@@ -196,7 +188,6 @@ static const struct policies_field fields[] = {
      .check = policies_checks_header_value,
      .has_variables = true,
      .check_name = policies_checks_settable_header,
-     .since = 12,
      .doc = "headers to set, replacing any of the same name"},
     {.path = "headers.response.byStatus.add",
      .type = POLICIES_MAP,
@@ -204,13 +195,11 @@ static const struct policies_field fields[] = {
      .check = policies_checks_header_value,
      .has_variables = true,
      .check_name = policies_checks_settable_header,
-     .since = 12,
      .doc = "headers to add, keeping any of the same name"},
     {.path = "headers.response.byStatus.remove",
      .type = POLICIES_STRINGS,
      .max = POLICIES_NAME_MAX,
      .check = policies_checks_settable_header,
-     .since = 12,
      .doc = "names of headers to remove"},
 };
 
@@ -249,30 +238,8 @@ static void check_headers(struct policies_rules *r, const json_t *headers)
     check_by_status(r, json_object_get(json_object_get(headers, "response"), "byStatus"));
 }
 
-static int max_of(int a, int b)
-{
-    return a > b ? a : b;
-}
-
-static int format_of(const json_t *headers)
-{
-    const json_t *rules = policies_value_at(headers, "response.byStatus");
-    const json_t *secrets = policies_value_at(headers, "request.secrets");
-    int format = 0;
-    json_each (secret, secrets) {
-        if (json_object_get(secret, "services") != NULL)
-            format = policies_field_at("headers.request.secrets.services")->since;
-    }
-    json_each (rule, rules) {
-        format = max_of(format, policies_variables_format(json_object_get(rule, "set")));
-        format = max_of(format, policies_variables_format(json_object_get(rule, "add")));
-    }
-    return format;
-}
-
 const struct policy_schema headers_schema = {
     .fields = fields,
     .field_count = ARRAY_LEN(fields),
     .check = check_headers,
-    .format = format_of,
 };

@@ -175,14 +175,12 @@ static const struct policies_field fields[] = {
      .guard = POLICIES_SHIELDS,
      .type = POLICIES_SECTION,
      .is_http_guard = true,
-     .since = 8,
      .doc = "LLM gateway: model aliases, provider keys, fallback and budgets"},
     {.path = "llm.models",
      .shape = &models_shape,
      .type = POLICIES_JSON,
      .required = true,
      .max = 512 * 1024,
-     .since = 8,
      .doc = "for each name that clients may use, its targets in fallback order: {\"fast\": "
             "[{\"service\": \"a\", \"model\": \"m\", \"secret\": \"key\"}]}"},
     {.path = "llm.fallbackOn",
@@ -190,26 +188,22 @@ static const struct policies_field fields[] = {
      .type = POLICIES_JSON,
      .max = 4096,
      .default_text = "connection, timeout, ejected, 401, 402, 429, 5xx",
-     .since = 12,
      .doc = "the failures that lead to the next target: a list of connection, timeout, ejected, "
             "5xx, and statuses from 400 to 599"},
     {.path = "llm.defaultOutputTokens",
      .type = POLICIES_INT,
      .max = 10000000,
      .default_value = "4096",
-     .since = 8,
      .doc = "output tokens that are reserved for a request without an output limit"},
     {.path = "llm.responseDays",
      .type = POLICIES_INT,
      .max = 365,
      .default_value = "7",
-     .since = 8,
      .doc = "days for which a caller can use the IDs of a stored response and its items; 0: never"},
     {.path = "llm.budgetWaitSeconds",
      .type = POLICIES_INT,
      .max = 240, /* within the default cap of a module's wall limit */
      .default_value = "10",
-     .since = 12,
      .doc = "how long a call waits for other calls' reservations, or for the next minute, before "
             "it is rejected"},
 };
@@ -504,24 +498,6 @@ static void each_reference(const json_t *llm, policies_reference_fn fn, void *us
     }
 }
 
-static int format_of(const json_t *llm)
-{
-    static const char *const since_12[] = {
-        "weight", "firstEventSeconds", "header", "prefix", "oauth", "sigv4"};
-    json_each_member (name, model, json_object_get(llm, "models")) {
-        const json_t *targets = json_is_object(model) ? json_object_get(model, "targets") : model;
-        for (size_t i = 0; i < json_array_size(targets); i++) {
-            if (policies_value_at(json_array_get(targets, i), "price.cacheWrite1h") != NULL)
-                return 12;
-            for (size_t k = 0; k < ARRAY_LEN(since_12); k++) {
-                if (json_object_get(json_array_get(targets, i), since_12[k]) != NULL)
-                    return 12;
-            }
-        }
-    }
-    return 0;
-}
-
 static enum policies_response response_of(const json_t *section)
 {
     (void)section;
@@ -533,6 +509,5 @@ const struct policy_schema llm_schema = {
     .field_count = ARRAY_LEN(fields),
     .check = check_llm,
     .each_reference = each_reference,
-    .format = format_of,
     .response = response_of,
 };

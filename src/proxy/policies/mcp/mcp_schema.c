@@ -33,7 +33,6 @@ static const struct policies_field fields[] = {
      .guard = POLICIES_SHIELDS,
      .type = POLICIES_SECTION,
      .is_http_guard = true,
-     .since = 8,
      .doc =
          "Model Context Protocol: serves routes as tools; with a service, guards that MCP server"},
     {.path = "mcp.tools",
@@ -55,21 +54,18 @@ static const struct policies_field fields[] = {
      .doc = "without a service: text that tells the model how to use the tools"},
     {.path = "mcp.basicSchemas",
      .type = POLICIES_BOOL,
-     .since = 12,
      .doc = "list the tools' schemas without references and rare keywords, as Gemini's OpenAPI "
             "subset requires"},
     {.path = "mcp.sessionSalt",
      .type = POLICIES_STRING,
      .max = POLICIES_NAME_MAX,
      .check = check_salt,
-     .since = 9,
      .default_text = "generated",
      .doc = "with a service: random text that encrypts session IDs, for gateways that share no "
             "store; a change ends all sessions"},
     {.path = "mcp.rejectUnknownTasks",
      .type = POLICIES_BOOL,
      .default_value = "false",
-     .since = 16,
      .doc = "with a service and auth: reject a task ID whose owner the gateway does not know"},
 };
 

@@ -4,9 +4,8 @@
  *   outages    failed refreshes in a row
  *   lease      {"holder", "until"}
  *
- * Releases of store format 4 know only checkedAt, and keep the other members when they write. A
- * lease sets checkedAt so that they see no refresh due before it expires. Once checkedAt has
- * another value, such a node has refreshed the session and the lease is void. */
+ * A lease sets checkedAt so that no refresh is due before it expires. Once checkedAt has another
+ * value, the lease is void. */
 #include "proxy/policies/oidc/oidc_refresh_lease.h"
 
 #include "core/base/backoff.h"

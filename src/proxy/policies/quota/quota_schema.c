@@ -49,7 +49,6 @@ static const struct policies_field fields[] = {
      .type = POLICIES_SECTION,
      .max = QUOTAS_MAX,
      .is_http_guard = true,
-     .since = 8,
      .doc = "counts and limits each caller's usage per minute, hour, day or month; a list sets up "
             "to 8 "
             "quotas"},
@@ -81,7 +80,6 @@ static const struct policies_field fields[] = {
      .max = POLICIES_NAME_MAX,
      .check = check_limit_by,
      .default_value = "caller",
-     .since = 12,
      .doc = "caller, or group: the members of each group in groups share one count"},
     {.path = "quota.unit",
      .type = POLICIES_STRING,
@@ -145,23 +143,8 @@ static void check_quota(struct policies_rules *r, const json_t *section)
     }
 }
 
-static bool needs_format_12(const json_t *quota)
-{
-    return json_object_get(quota, "limitBy") != NULL ||
-           str_eq(json_text_member(quota, "per"), STR("minute"));
-}
-
-static int format_of(const json_t *section)
-{
-    bool is_new = needs_format_12(section);
-    for (size_t i = 0; i < json_array_size(section); i++)
-        is_new = is_new || needs_format_12(json_array_get(section, i));
-    return is_new ? 12 : 0;
-}
-
 const struct policy_schema quota_schema = {
     .fields = fields,
     .field_count = ARRAY_LEN(fields),
     .check = check_quota,
-    .format = format_of,
 };

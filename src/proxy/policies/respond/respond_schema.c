@@ -33,11 +33,9 @@ static const struct policies_field fields[] = {
      .max = 256,
      .check = policies_checks_header_value,
      .default_text = "application/json or text/plain",
-     .since = 8,
      .doc = "Content-Type of the body"},
     {.path = "respond.afterValidation",
      .type = POLICIES_BOOL,
-     .since = 8,
      .doc = "respond in place of the upstream, after rate limits, authentication, validation and "
             "request modifiers, instead of before them"},
     {.path = "respond.retryAfter",

@@ -59,7 +59,6 @@ static const struct policies_field fields[] = {
      .type = POLICIES_STRING,
      .max = POLICIES_STRING_MAX,
      .check = policies_checks_prefix,
-     .since = 7,
      .doc = "instead of path: replaces the part of the path before the pattern's final wildcard"},
     {.path = "rewrite.host",
      .type = POLICIES_STRING,

@@ -22,7 +22,6 @@ static const struct policies_field fields[] = {
      .alias = "percent",
      .type = POLICIES_PERCENT,
      .allows_zero = true,
-     .fractions_since = 9,
      .default_value = "0",
      .doc = "percentage of callers (or client addresses, without authentication) routed to "
             "the canary; the assignment is sticky"},

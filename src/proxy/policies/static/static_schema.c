@@ -64,7 +64,6 @@ static enum err_code check_type(struct str text, struct err *e)
 static const struct policies_field fields[] = {
     {.path = "static",
      .type = POLICIES_SECTION,
-     .since = 7,
      .doc = "serve static files; other requests go to the route's service or requestHandler"},
     {.path = "static.root",
      .type = POLICIES_STRING,
@@ -84,7 +83,6 @@ static const struct policies_field fields[] = {
      .max = EXTENSION_MAX,
      .check = check_extension,
      .default_text = "none",
-     .since = 12,
      .doc = "extensions to try for a missing file, in order: with html, /about is about.html; at "
             "most 4"},
     {.path = "static.fallback",
@@ -105,7 +103,6 @@ static const struct policies_field fields[] = {
      .max = POLICIES_STRING_MAX,
      .check = check_fallback,
      .default_text = "none",
-     .since = 12,
      .doc = "file that every request gets with status 503 while it exists, such as "
             "/maintenance.html"},
     {.path = "static.precompressed",
@@ -143,7 +140,6 @@ static const struct policies_field fields[] = {
     {.path = "static.sendfile",
      .type = POLICIES_BOOL,
      .default_value = "false",
-     .since = 16,
      .doc = "send large files over plain HTTP/1.1 without copying them; only for files on a fast "
             "disk that are never rewritten in place"},
     {.path = "static.accelRedirect",
@@ -153,7 +149,6 @@ static const struct policies_field fields[] = {
      .check_name = check_prefix,
      .is_directory = true,
      .default_text = "none",
-     .since = 12,
      .doc = "directories by path prefix, from which the upstream may send a file with the header "
             "X-Accel-Redirect"},
 };

@@ -11,7 +11,6 @@ static enum err_code check_module(const struct model_resource *target, struct er
 static const struct policies_field fields[] = {
     {.path = "upstreamModifier",
      .type = POLICIES_SECTION,
-     .since = 11,
      .doc = "request signing and upstream credentials: a module's upstreamModifier handler sets "
             "the headers of each attempt"},
     POLICIES_MODULE_FIELDS("upstreamModifier", check_module, "upstreamModifier"),

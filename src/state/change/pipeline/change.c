@@ -294,7 +294,7 @@ static enum err_code check_format(struct change *c)
     const uint64_t readable = change_readable_format(c->sink);
     for (size_t i = 0; readable < STORE_FORMAT && i < c->parts.n; i++) {
         const struct change_part *p = &c->parts.v[i];
-        const uint64_t format = p->command == CHANGE_PUT ? model_encode_format(p->resource) : 0;
+        const uint64_t format = change_part_format(p);
         if (format <= readable)
             continue;
         return err_set_reason(

@@ -116,7 +116,7 @@ static bool add_own_op(struct change_plan *p, const struct change_part *part, st
     struct engine_op op = {.table = part->table, .key = part->key};
     if (part->command == CHANGE_PUT) {
         op.type = ENGINE_PUT;
-        op.format = model_encode_format(part->resource);
+        op.format = change_part_format(part);
         if (!make_value(part, s, &op.value))
             return false;
         p->value_sizes[part - p->in.parts] = (uint32_t)op.value.len;

@@ -1,7 +1,6 @@
 /* A worker's view of stored modules. */
 #include <string.h>
 
-#include "config/model/modules/module_source.h"
 #include "core/base/buf.h"
 #include "proxy/catalog/stored_module.h"
 #include "testing.h"
@@ -25,10 +24,10 @@ static struct model_resource *decode(size_t groups, const char *tail)
     return r;
 }
 
-static void a_source_that_earlier_releases_accept_stays(void **state)
+static void a_small_source_stays(void **state)
 {
     (void)state;
-    const size_t groups = MODULE_SOURCE_OLD_MAX / 3 + 1;
+    const size_t groups = (size_t)512 * 1024 / 3 + 1;
     struct model_resource *r = decode(groups, "");
     assert_int_equal(strlen(r->module.payload), 4 * groups);
     model_destroy(r);
@@ -51,7 +50,7 @@ static void a_large_source_still_tells_versions_apart(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_source_that_earlier_releases_accept_stays),
+        cmocka_unit_test(a_small_source_stays),
         cmocka_unit_test(a_large_source_still_tells_versions_apart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

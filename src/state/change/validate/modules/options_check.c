@@ -245,7 +245,7 @@ static bool needs_check(const struct change_part *e)
 
 static bool lists_builtins(const struct change_part *e)
 {
-    return e->command == CHANGE_PUT && builtin_modules_format(e->resource) > 0;
+    return e->command == CHANGE_PUT && builtin_modules_are_used(e->resource);
 }
 
 struct options_check *options_check_collect(struct change_view *v, const struct change_part *parts,

@@ -33,8 +33,8 @@ static void test_tables_are_consistent(void **state)
     }
 }
 
-/* The fields that the first release can store. */
-static const char *const FIRST_RELEASE[] = {
+/* The fields that are stored even when they are empty. */
+static const char *const ALWAYS_STORED[] = {
     [MODEL_NAMESPACE] = " name tags ",
     [MODEL_DOMAIN] = " name namespace patterns priority certFile keyFile tags ",
     [MODEL_SERVICE] = " name urls namespace balance hashOn weights maxFails failTimeout"
@@ -51,12 +51,12 @@ static const char *const FIRST_RELEASE[] = {
     [MODEL_COLLECTION] = " name namespace schema visibility type tags ",
     [MODEL_DOCUMENT] = " id createdAt updatedAt namespace collection data ",
     [MODEL_SECRET] = " name namespace data createdAt updatedAt tags ",
-    [MODEL_LISTENER] = " name tags ", /* its port, which is required, has a format */
+    [MODEL_LISTENER] = " name tags ",
 };
 
-/* An older release responds 404 for a resource with an unknown field. A new field therefore
- * declares its store format, so that the older release rejects the whole store instead. */
-static void test_new_fields_need_a_newer_store(void **state)
+/* Any other field would change the stored bytes and the fingerprints of resources that do not use
+ * it, and the last release could not decode them. */
+static void test_other_fields_are_stored_only_if_set(void **state)
 {
     (void)state;
     for (enum model_kind kind = 0; kind < MODEL_KIND_COUNT; kind++) {
@@ -65,13 +65,29 @@ static void test_new_fields_need_a_newer_store(void **state)
             const struct fields_field *f = &t.v[i];
             char name[80];
             (void)snprintf(name, sizeof(name), " %s ", f->name);
-            const bool first = strstr(FIRST_RELEASE[kind], name) != NULL;
-            if (f->output == FIELDS_INPUT_ONLY || first == (f->since == 0))
-                continue;
-            fail_msg("%s.%s: .since must be %s", model_kind_name(kind), f->name,
-                     first ? "0" : "the STORE_FORMAT of the release that brings it");
+            if (f->output != FIELDS_INPUT_ONLY && f->output != FIELDS_OMIT_EMPTY &&
+                f->output != FIELDS_INTERNAL &&
+                (f->flags & (FIELDS_OMIT_UNSET | FIELDS_STORED_IF_SET)) == 0 &&
+                strstr(ALWAYS_STORED[kind], name) == NULL)
+                fail_msg("%s.%s needs FIELDS_OMIT_EMPTY", model_kind_name(kind), f->name);
         }
     }
+}
+
+/* The last release drops a resource with an unknown field. A new field therefore declares its store
+ * format, so that the release rejects the whole store instead. */
+static void test_new_fields_need_a_newer_store(void **state)
+{
+    (void)state;
+    enum { FIELDS_OF_THE_FLOOR = 205 };
+    size_t count = 0;
+    for (enum model_kind kind = 0; kind < MODEL_KIND_COUNT; kind++) {
+        const struct fields_table t = fields_of(kind);
+        for (size_t i = 0; i < t.n; i++)
+            count += t.v[i].output != FIELDS_INPUT_ONLY && t.v[i].since == 0;
+    }
+    if (count != FIELDS_OF_THE_FLOOR)
+        fail_msg("%zu fields have no .since: a new one needs its release's STORE_FORMAT", count);
 }
 
 static void test_names_by_source(void **state)
@@ -163,6 +179,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_tables_are_consistent),
+        cmocka_unit_test(test_other_fields_are_stored_only_if_set),
         cmocka_unit_test(test_new_fields_need_a_newer_store),
         cmocka_unit_test(test_names_by_source),
         cmocka_unit_test(test_spellings),

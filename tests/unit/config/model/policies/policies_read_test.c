@@ -116,12 +116,7 @@ static void test_omitted_differs_from_empty(void **state)
     assert_int_equal(json_object_size(stored->namespace.policies), 0);
     assert_non_null(stored->namespace.policies);
     assert_true(model_equal(put, stored));
-    assert_int_equal(model_encode_format(stored), 1);
     (void)json_object_set_new(stored->namespace.policies, "cors", json_object());
-    assert_int_equal(model_encode_format(stored), 3);
-    (void)json_object_set_new(stored->namespace.policies, "auth",
-                              json_pack("{s:b}", "allowUnverifiedEmail", false));
-    assert_int_equal(model_encode_format(stored), 5);
     policies_inherit_omitted(put, stored);
     assert_true(json_equal(put->namespace.policies, stored->namespace.policies));
     model_destroy(put);
