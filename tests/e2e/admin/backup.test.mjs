@@ -51,6 +51,10 @@ before(async () => {
 });
 after(() => Promise.all([from?.remove(), to?.remove()]));
 
+test('each route of a backup states a field of store format 16, which releases before 0.3.0 reject', async () => {
+    assert.deepEqual((await stateOf(from)).routes.map((route) => route.redirectHttpsStatus), [307, 307]);
+});
+
 test('a restore gives another server the same state, including accounts and sets', async () => {
     const saved = await cli(from.adminUrl, ['backup', file], { env: ENV });
     assert.equal(saved.status, 0, saved.stderr);

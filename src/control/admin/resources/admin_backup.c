@@ -133,6 +133,10 @@ static bool on_stored(void *user, struct str key, struct str value)
         json_object_get(resource, "versionOf") != NULL; /* see canary_settings.c */
     if (!is_canary && str_eq(json_text_str(compiled_by), str_of(l->backup->compiler)))
         (void)json_object_del(resource, "compiled");
+    /* Stating a field of the format floor (state/commit/format_floor.h) makes a release below it
+     * reject the backup. It would restore the route, and skip its middleware. */
+    if (l->kind == MODEL_ROUTE)
+        json_put(resource, "redirectHttpsStatus", json_integer(r->route.redirect_https_status));
     json_t *entry = admin_backup_secrets_encrypt(l->backup->key, &ref, resource);
     const bool more = on_item(l->backup, entry);
     json_decref(entry);
