@@ -32,6 +32,14 @@ enum keys_type {
     KEYS_TRANSLATED, /* by config/file/load/legacy_cluster.h; .note names the keys that it sets */
 };
 
+/* What a reload does when the key has changed. 0 is no value, so that each row must say it. */
+enum keys_reload {
+    KEYS_LIVE = 1,       /* new processes replace the running ones */
+    KEYS_RESTART,        /* keeps the running value, and logs both; so it must be no secret */
+    KEYS_WITH_RESOURCES, /* the running control process applies it, as it does sites */
+    KEYS_IMPLIED,        /* the same while sites imply it; LIVE if the file gives it */
+};
+
 /* The default of console_log_level. */
 enum { KEYS_AS_LOG_LEVEL = -1 };
 
@@ -43,9 +51,11 @@ struct keys_word {
 struct keys_key {
     const char *path;  /* "proxy.port" */
     const char *alias; /* path of its standard name, in the same map; or NULL */
+    enum keys_reload reload;
     enum keys_type type;
     enum scalar_unit unit;    /* INT; default_int, min and max are in this unit */
     size_t offset;            /* in struct config */
+    size_t size;              /* of that member */
     int64_t default_int;      /* BOOL, INT, MS, WORD */
     const char *default_text; /* STRING; NULL: "" */
     int64_t min;              /* INT, MS; MAP: with fewer keys it counts as absent */

@@ -3,54 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/file/keys/keys.h"
 #include "config/file/reader.h"
 #include "config/model/fields/fields.h"
-#include "core/base/container.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
 #include "core/codec/json/json_hash.h"
-
-static const char *const RESTART_KEYS[] = {
-    "workers",
-    "storage.type",
-    "storage.dir",
-    "kubernetes.enabled",
-    "proxy.host",
-    "proxy.port",
-    "proxy.tls",
-    "proxy.tls.port",
-    "admin.enabled",
-    "admin.host",
-    "admin.port",
-    "admin.tls",
-    "admin.tls.port",
-    "admin.health_host",
-    "admin.health_port",
-    "admin.health_metrics",
-    "metrics.series_max",
-    "metrics.custom_series_max",
-    "test_server",
-    "test_server.host",
-    "test_server.port",
-    "limits.store_map_mb",
-    "limits.node_rate_buckets",
-    "limits.node_counts",
-    "limits.node_upstreams",
-    "limits.node_endpoints",
-    "limits.cache_bytes",
-    "limits.http_cache_bytes",
-    "limits.node_quotas",
-    "limits.node_switches",
-};
-
-bool reloadable_needs_restart(const struct keys_key *k)
-{
-    for (size_t i = 0; i < ARRAY_LEN(RESTART_KEYS); i++) {
-        if (strcmp(k->path, RESTART_KEYS[i]) == 0)
-            return true;
-    }
-    return false;
-}
 
 static json_t *value_at(json_t *tree, const char *path)
 {
@@ -97,9 +55,11 @@ enum err_code reloadable_merge(const struct config *running, const struct config
 {
     json_t *have = config_to_json(running);
     json_t *want = config_to_json(wanted);
-    for (size_t i = 0; i < ARRAY_LEN(RESTART_KEYS); i++)
-        keep_running_value(json_object_get(have, "keys"), json_object_get(want, "keys"),
-                           RESTART_KEYS[i], deferred);
+    for (const struct keys_key *k = keys_all; k < keys_all + keys_count; k++) {
+        if (k->reload == KEYS_RESTART)
+            keep_running_value(json_object_get(have, "keys"), json_object_get(want, "keys"),
+                               k->path, deferred);
+    }
     enum err_code rc = config_from_json(want, ret, e);
     if (rc != ERR_OK)
         err_context(e, "with the running values of keys that need a restart");
@@ -141,14 +101,23 @@ static bool take_equal(json_t *a, json_t *b)
     return equal;
 }
 
-static bool same_keys(const struct config *a, const struct config *b, const char *const *ignored,
-                      size_t count)
+static bool is_resources(const struct keys_key *k, const struct config *c)
+{
+    (void)c;
+    return k->type == KEYS_RESOURCES;
+}
+
+/* Skips a key if it is ignored in both. */
+static bool same_keys(const struct config *a, const struct config *b,
+                      bool (*is_ignored)(const struct keys_key *k, const struct config *c))
 {
     json_t *x = reader_write(a);
     json_t *y = reader_write(b);
-    for (size_t i = 0; i < count; i++) {
-        (void)json_object_del(keys_map_of(x, ignored[i]), keys_last_name(ignored[i]));
-        (void)json_object_del(keys_map_of(y, ignored[i]), keys_last_name(ignored[i]));
+    for (const struct keys_key *k = keys_all; k < keys_all + keys_count; k++) {
+        if (!is_ignored(k, a) || !is_ignored(k, b))
+            continue;
+        (void)json_object_del(keys_map_of(x, k->path), keys_last_name(k->path));
+        (void)json_object_del(keys_map_of(y, k->path), keys_last_name(k->path));
     }
     return take_equal(x, y);
 }
@@ -179,38 +148,14 @@ void reloadable_drop_resources(struct config *c)
 
 bool reloadable_equal(const struct config *a, const struct config *b)
 {
-    return same_keys(a, b, (const char *[]){"proxy.init_resources"}, 1) &&
-           same_certificates(a, b) && same_files(a->static_scopes, b->static_scopes) &&
+    return same_keys(a, b, is_resources) && same_certificates(a, b) &&
+           same_files(a->static_scopes, b->static_scopes) &&
            same_files(a->certificate_files, b->certificate_files) &&
            same_object(a->top_level, b->top_level) &&
            take_equal(hash_resources(a), hash_resources(b));
 }
 
 /* --- sites --- */
-
-#define MEMBER(name)                                                                               \
-    {                                                                                              \
-#        name, offsetof(struct config, name), sizeof(((struct config *)NULL)->name)                \
-    }
-
-struct member {
-    const char *path;
-    size_t offset;
-    size_t size;
-};
-
-/* Settings that follow from sites, unless the file gives them. */
-static const struct member IMPLIED[] = {
-    MEMBER(proxy.static_dirs),          MEMBER(proxy.unix_sockets),
-    MEMBER(proxy.listener_ports),       MEMBER(proxy.guard_letter_case),
-    MEMBER(proxy.guard_trailing_slash),
-};
-
-static const struct member RESOURCES[] = {
-    MEMBER(init_resources), MEMBER(proxy.init_set),    MEMBER(proxy.redirect_https),
-    MEMBER(top_level),      MEMBER(certificate_files), MEMBER(origins),
-    MEMBER(static_scopes),
-};
 
 static void note_given(json_t *given, const json_t *section, const char *path)
 {
@@ -225,8 +170,10 @@ static void note_given(json_t *given, const json_t *section, const char *path)
 void reloadable_note_given(struct config *c, const json_t *tree)
 {
     json_t *given = json_object();
-    for (size_t i = 0; i < ARRAY_LEN(IMPLIED); i++)
-        note_given(given, fields_member(tree, "proxy"), IMPLIED[i].path);
+    for (const struct keys_key *k = keys_all; k < keys_all + keys_count; k++) {
+        if (k->reload == KEYS_IMPLIED)
+            note_given(given, fields_member(tree, "proxy"), k->path);
+    }
     note_given(given, fields_member(tree, "limits"), "limits.replace_grace_ms");
     if (json_object_size(given) > 0)
         json_put_shared(c->top_level, "given", given);
@@ -238,17 +185,15 @@ bool reloadable_is_given(const struct config *c, const char *path)
     return json_object_get(json_object_get(c->top_level, "given"), path) != NULL;
 }
 
+static bool follows_sites(const struct keys_key *k, const struct config *c)
+{
+    return k->reload == KEYS_WITH_RESOURCES ||
+           (k->reload == KEYS_IMPLIED && !reloadable_is_given(c, k->path));
+}
+
 bool reloadable_equal_for_control(const struct config *a, const struct config *b)
 {
-    enum { ALWAYS = 3 };
-    const char *ignored[ALWAYS + ARRAY_LEN(IMPLIED)] = {"proxy.init_resources", "proxy.init_set",
-                                                        "proxy.redirect_https"};
-    size_t n = ALWAYS;
-    for (size_t i = 0; i < ARRAY_LEN(IMPLIED); i++) {
-        if (!reloadable_is_given(a, IMPLIED[i].path) && !reloadable_is_given(b, IMPLIED[i].path))
-            ignored[n++] = IMPLIED[i].path;
-    }
-    return same_keys(a, b, ignored, n) && same_certificates(a, b);
+    return same_keys(a, b, follows_sites) && same_certificates(a, b);
 }
 
 /* Returns the scopes by entry, because the order of the sites does not matter. */
@@ -267,19 +212,26 @@ bool reloadable_equal_for_workers(const struct config *a, const struct config *b
     return reloadable_equal_for_control(a, b) && take_equal(folders_of(a), folders_of(b));
 }
 
-static void swap_member(struct config *a, struct config *b, const struct member *m)
+static void swap_member(struct config *a, struct config *b, size_t offset, size_t size)
 {
-    for (size_t at = m->offset; at < m->offset + m->size; at++) {
+    for (size_t at = offset; at < offset + size; at++) {
         const char byte = ((char *)a)[at];
         ((char *)a)[at] = ((char *)b)[at];
         ((char *)b)[at] = byte;
     }
 }
 
+#define SWAP(a, b, member) swap_member(a, b, offsetof(struct config, member), sizeof((a)->member))
+
 void reloadable_swap_sites(struct config *a, struct config *b)
 {
-    for (size_t i = 0; i < ARRAY_LEN(IMPLIED); i++)
-        swap_member(a, b, &IMPLIED[i]);
-    for (size_t i = 0; i < ARRAY_LEN(RESOURCES); i++)
-        swap_member(a, b, &RESOURCES[i]);
+    for (const struct keys_key *k = keys_all; k < keys_all + keys_count; k++) {
+        if (k->reload == KEYS_IMPLIED || k->reload == KEYS_WITH_RESOURCES)
+            swap_member(a, b, k->offset, k->size);
+    }
+    /* The loader derives these from the resources. */
+    SWAP(a, b, top_level);
+    SWAP(a, b, certificate_files);
+    SWAP(a, b, origins);
+    SWAP(a, b, static_scopes);
 }

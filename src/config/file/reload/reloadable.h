@@ -1,10 +1,8 @@
-/* Hot reload rules: which keys can change at run time, and merging a new configuration with the
- * running values of the others. */
+/* Hot reload rules: compares and merges two configurations by each key's enum keys_reload. */
 #ifndef CONFIG_FILE_RELOAD_RELOADABLE_H
 #define CONFIG_FILE_RELOAD_RELOADABLE_H
 
 #include "config/file/config.h"
-#include "config/file/keys/keys.h"
 
 /* A changed key that needs a restart. running and wanted are malloc()ed JSON, or "absent". */
 struct reloadable_deferred {
@@ -15,9 +13,6 @@ struct reloadable_deferred {
 struct reloadable_deferred_list {
     VEC_OF(struct reloadable_deferred);
 };
-
-/* Returns true if changing k needs a restart: listen addresses, storage and shared memory sizes. */
-bool reloadable_needs_restart(const struct keys_key *k);
 
 /* Sets *ret to wanted, but with the running values of keys that need a restart, and adds those that
  * differ to deferred. Returns ERR_INVALID if the combination is invalid. */

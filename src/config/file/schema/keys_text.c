@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "config/file/keys/keys.h"
-#include "config/file/reload/reloadable.h"
 #include "core/base/buf.h"
 
 enum { LINE_MAX_BYTES = 4096 };
@@ -85,7 +84,7 @@ static bool add_line(struct buf *b, const struct keys_key *k)
     return buf_addf(b, "%s\t%s\t", k->type == KEYS_IGNORED ? "ignored-key" : "key", k->path) &&
            add_type(b, k) && buf_add(b, STR("\t")) && add_default(b, k) &&
            buf_addf(b, "\t%s\t%s\t%s", k->doc, k->alias != NULL ? k->alias : "",
-                    reloadable_needs_restart(k) ? "restart" : "live");
+                    k->reload == KEYS_RESTART ? "restart" : "live");
 }
 
 void keys_text_describe(FILE *to)

@@ -1,3 +1,4 @@
+#include "config/file/keys/keys.h"
 #include "config/file/reload/reloadable.h"
 #include "core/base/buf.h"
 #include "core/codec/yaml/yaml.h"
@@ -92,14 +93,18 @@ static void test_invalid_combination(void **state)
     config_destroy(b);
 }
 
-/* Their values are logged, so none may be secret. Each must be a real key. */
-static void test_restart_keys(void **state)
+/* The values of keys that need a restart are logged, so none may be secret. */
+static void test_reload_of_each_key(void **state)
 {
     (void)state;
     size_t n = 0;
     for (size_t i = 0; i < keys_count; i++) {
         const struct keys_key *k = &keys_all[i];
-        if (!reloadable_needs_restart(k))
+        if (k->reload == 0)
+            fail_msg("%s does not say how it reloads", k->path);
+        if (k->reload == KEYS_IMPLIED || k->reload == KEYS_WITH_RESOURCES)
+            assert_true(k->size > 0 && str_starts(str_of(k->path), STR("proxy.")));
+        if (k->reload != KEYS_RESTART)
             continue;
         n++;
         if (k->type == KEYS_USERS || k->type == KEYS_STRINGS || k->type == KEYS_PAIRS ||
@@ -116,7 +121,7 @@ int main(void)
         cmocka_unit_test(test_deferred_keys),
         cmocka_unit_test(test_map_added_or_removed),
         cmocka_unit_test(test_invalid_combination),
-        cmocka_unit_test(test_restart_keys),
+        cmocka_unit_test(test_reload_of_each_key),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
