@@ -429,14 +429,13 @@ struct script_exchange {
     struct str traceparent; /* headers for fetch(); "": none */
     struct str tracestate;
 
-    struct str method;  /* modules may change it */
-    struct str path;    /* normalized */
-    bool path_written;  /* a module set the path, which is forwarded from stripped on */
-    size_t stripped;    /* length of the path prefix that is not forwarded */
-    bool merge_slashes; /* normalization of a path that a module sets */
-    bool allow_encoded_backslash;
-    struct str query;   /* without "?" */
-    bool query_written; /* a module set the query */
+    struct str method;   /* modules may change it */
+    struct str path;     /* normalized */
+    bool path_written;   /* a module set the path, which is forwarded from stripped on */
+    size_t stripped;     /* length of the path prefix that is not forwarded */
+    unsigned path_flags; /* enum url_path_flags, for a path that a module sets */
+    struct str query;    /* without "?" */
+    bool query_written;  /* a module set the query */
 
     struct str raw_path; /* as received, on a route with rawPath; otherwise empty */
     struct str host;

@@ -7,6 +7,7 @@
 #include "config/model/model.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
+#include "core/codec/url.h"
 
 static void finish_pairs(struct config_pairs *pairs)
 {
@@ -128,6 +129,12 @@ static void read_automatic(struct config *c, const json_t *paths)
         if (k->auto_offset != 0 && paths != NULL)
             *((bool *)c + k->auto_offset) = json_object_get(paths, k->path) != NULL;
     }
+}
+
+unsigned config_path_flags(const struct config *c)
+{
+    return (c->proxy.merge_slashes ? URL_PATH_MERGE_SLASHES : 0U) |
+           (c->proxy.allow_encoded_backslash ? URL_PATH_BACKSLASH : 0U);
 }
 
 json_t *config_to_json(const struct config *c)

@@ -435,6 +435,9 @@ void config_set_certificate(struct config_tls *t, const char *cert, const char *
 /* Returns the listen addresses of admin.health_port. */
 const struct model_strings *config_health_hosts(const struct config *c);
 
+/* Returns the enum url_path_flags with which the proxy normalizes request paths. */
+unsigned config_path_flags(const struct config *c);
+
 /* Returns the rules of proxy.unix_sockets, which borrow from c. */
 static inline struct socket_path_rules config_unix_sockets(const struct config *c)
 {

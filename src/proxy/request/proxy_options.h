@@ -46,9 +46,8 @@ struct proxy_options {
     uint32_t worker;                /* this worker's column in the node's counts */
     struct line_writer *access_log; /* borrowed; NULL: none */
     enum access_record_format access_format;
-    bool x_forwarded_headers; /* send X-Forwarded-* and X-Real-IP */
-    bool merge_slashes;
-    bool allow_encoded_backslash;
+    bool x_forwarded_headers;   /* send X-Forwarded-* and X-Real-IP */
+    unsigned path_flags;        /* enum url_path_flags, for request paths */
     unsigned ambiguity_options; /* enum path_ambiguity_option */
     bool upstream_http2; /* offer HTTP/2 to HTTPS upstreams for all requests, not only gRPC */
     uint64_t x_forwarded_for_depth; /* number of trusted proxies, each of which appends an entry */
@@ -148,12 +147,5 @@ struct proxy_options {
     /* Likewise for ctx.describeRoute(); returns NULL if there is no such route. */
     struct catalog_route *(*find_route)(void *user, struct str name);
 };
-
-/* Returns the url_path_flags with which request paths are normalized. */
-static inline unsigned proxy_options_path_flags(const struct proxy_options *o)
-{
-    return (o->merge_slashes ? URL_PATH_MERGE_SLASHES : 0U) |
-           (o->allow_encoded_backslash ? URL_PATH_BACKSLASH : 0U);
-}
 
 #endif

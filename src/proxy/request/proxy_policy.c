@@ -220,7 +220,7 @@ void proxy_policy_find(struct proxy_request *r)
         return;
     url_split_target(head->target, &raw, &query, &has_query);
     struct policy *p = NULL;
-    const unsigned flags = proxy_options_path_flags(&r->proxy->options);
+    const unsigned flags = r->proxy->options.path_flags;
     if (url_path_normalize(raw, flags, &r->down->arena, &path) == URL_PATH_OK)
         p = policy_at(r, ns, path);
     p = p != NULL ? p : ns->policy;

@@ -85,8 +85,7 @@ struct proxy_options http_setup_proxy(const struct config *c)
 {
     return (struct proxy_options){
         .x_forwarded_headers = !c->proxy.disable_x_forwarded_headers,
-        .merge_slashes = c->proxy.merge_slashes,
-        .allow_encoded_backslash = c->proxy.allow_encoded_backslash,
+        .path_flags = config_path_flags(c),
         .ambiguity_options = (c->proxy.guard_letter_case ? PATH_AMBIGUITY_CASE : 0U) |
                              (c->proxy.guard_trailing_slash ? PATH_AMBIGUITY_TRAILING_SLASH : 0U),
         .upstream_http2 = c->proxy.upstream_http2,

@@ -174,9 +174,7 @@ static const char *write_path(struct script_exchange *x, struct str path, bool m
     struct str normal = {NULL, 0};
     if (str_index(path, '?', 0) < path.len || str_index(path, '#', 0) < path.len)
         return "is not a path: it has a query or a fragment";
-    const unsigned flags = (x->merge_slashes ? URL_PATH_MERGE_SLASHES : 0U) |
-                           (x->allow_encoded_backslash ? URL_PATH_BACKSLASH : 0U);
-    const enum url_path_error error = url_path_normalize(path, flags, x->arena, &normal);
+    const enum url_path_error error = url_path_normalize(path, x->path_flags, x->arena, &normal);
     if (error == URL_PATH_TOO_LARGE)
         return "is too large (limits.module_request_memory)";
     if (error != URL_PATH_OK)

@@ -16,7 +16,6 @@
 #include "core/base/version.h"
 #include "core/codec/json/json_access.h"
 #include "core/codec/prometheus.h"
-#include "core/codec/url.h"
 #include "process/launch.h"
 #include "process/scoreboard.h"
 #include "process/sockets.h"
@@ -274,8 +273,7 @@ static void open_admin_api(struct control *c)
         .has_private_acme = strstr(config->acme.directory, ".api.letsencrypt.org/") == NULL,
         .ipv6_resolver = lacks_ipv6(config) ? c->resolver : NULL,
         .policies = &policy_table,
-        .path_flags = (config->proxy.merge_slashes ? URL_PATH_MERGE_SLASHES : 0U) |
-                      (config->proxy.allow_encoded_backslash ? URL_PATH_BACKSLASH : 0U),
+        .path_flags = config_path_flags(config),
         .server = change_setup_server(config),
         .module_config = module_config,
         .module_listeners = module_listeners,

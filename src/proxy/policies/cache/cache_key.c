@@ -90,7 +90,7 @@ static uint64_t key_of_url(const struct proxy_request *r, struct str path, struc
 void cache_key_invalidate(struct proxy_request *r, struct str target)
 {
     struct node_http_cache *cache = node_segment_http_cache(r->proxy->options.node);
-    const unsigned flags = proxy_options_path_flags(&r->proxy->options);
+    const unsigned flags = r->proxy->options.path_flags;
     struct str raw;
     struct str path;
     struct str query;

@@ -47,7 +47,7 @@ static const struct policy *policy_of(const struct proxy_request *r, struct str 
     bool has_query = false;
     head.target = str_slice(target, 0, str_index(target, '#', 0));
     url_split_target(head.target, &raw, &query, &has_query);
-    const unsigned flags = proxy_options_path_flags(&r->proxy->options);
+    const unsigned flags = r->proxy->options.path_flags;
     if (url_path_normalize(raw, flags, &r->down->arena, &request.path) != URL_PATH_OK ||
         router_select(r->ns->router, &request, &m) != ROUTER_FOUND)
         return NULL;

@@ -98,7 +98,7 @@ static enum proxy_action apply_row(struct proxy_request *r, const struct row *ro
         .path = r->upstream_path,
         .query = r->query,
         .has_query = r->has_query,
-        .path_flags = proxy_options_path_flags(&r->proxy->options) & URL_PATH_BACKSLASH,
+        .path_flags = r->proxy->options.path_flags & URL_PATH_BACKSLASH,
     };
     switch (rewrite_config_apply(row->config, request_variable_find, r, &r->down->arena, &t)) {
     case REWRITE_CONFIG_INVALID_PATH:

@@ -33,7 +33,7 @@ static const struct str no_detail;
 enum proxy_action proxy_match_path(struct proxy_request *r)
 {
     struct str raw;
-    const unsigned flags = proxy_options_path_flags(&r->proxy->options);
+    const unsigned flags = r->proxy->options.path_flags;
     url_split_target(r->down->request->target, &raw, &r->query, &r->has_query);
     r->is_plain_path = path_readings_is_plain(raw);
     if (r->is_plain_path) {

@@ -142,8 +142,7 @@ static bool fill_exchange(struct proxy_request *r)
     x->stripped = r->has_raw_path ? 0 : stripped_length(r);
     if (r->has_raw_path)
         x->raw_path = str_slice(head->target, 0, str_index(head->target, '?', 0));
-    x->merge_slashes = r->proxy->options.merge_slashes;
-    x->allow_encoded_backslash = r->proxy->options.allow_encoded_backslash;
+    x->path_flags = r->proxy->options.path_flags;
     x->query = r->query;
     x->host = head->authority;
     x->secure = client_ip_secure(r);
