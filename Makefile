@@ -65,7 +65,7 @@ test-sanitized-short: deps-test sanitized ## the same for the data plane and mod
 	@tools/sanitized tools/test-e2e $$(grep -v '^#' tests/e2e/sanitized-short.txt)
 	tools/sanitized node tests/combination/run.mjs
 
-check: deps-test deps-lint ## lint and test what changed; ONLY=WORD adds the tests with that word in their path
+check: deps-test deps-lint ## lint and test what changed, in about three minutes; ALL=1 runs all its tests, and ONLY=WORD adds those with that word in their path
 	@PRESET=$(PRESET) DGATE_BIN=$(PRESET_BIN) tools/ts.mjs tools/check/main.ts
 
 lint: export DGATE_WERROR := ON

@@ -1,4 +1,4 @@
-// make check [ONLY=WORD] [BASE=COMMIT]: lints and tests what changed. With --lint: all gates, and no tests.
+// make check [ONLY=WORD] [ALL=1] [BASE=COMMIT]: lints and tests what changed. With --lint: all gates, and no tests.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { BUILD, jobsOf } from '../testing/e2e';
@@ -7,6 +7,7 @@ import { type Job, runJobs } from '../testing/queue';
 import { excerptOf, progressLine, readResult, type Result, summaryOf } from '../testing/results';
 import { gateJobs, GATES, PRESET } from './gates';
 import { E2E_TEST, FUZZ_TARGET, isTest, selectTests, UNIT_TEST } from './selection';
+import { testsOfSources } from './sources';
 
 const LOGS = `${BUILD}/check-logs`;
 const EXCERPT_LINES = 80;
@@ -62,7 +63,8 @@ async function check(): Promise<boolean> {
     const unknown = words.find((word) => selectTests(runnable, [], [word]).length === 0);
     if (unknown !== undefined) throw new Error(`ONLY has "${unknown}", but no test that can run here has that in its path: use a part of a path in tests/unit, tests/fuzz or tests/e2e, such as cors`);
 
-    const selected = selectTests(runnable, changed, words);
+    const { fitting, rest } = testsOfSources(runnable.filter((test) => E2E_TEST.test(test)), changed);
+    const selected = [...new Set([...selectTests(runnable, changed, words), ...fitting, ...(process.env.ALL ? rest : [])])];
     const gates = gateJobs(changed);
     const jobs = [...testJobs(selected), ...gates];
     if (changed.some((file) => BUILD_INPUT.test(file)) || jobs.some(({ after }) => after?.includes('build'))) jobs.unshift(build('build', PRESET));
@@ -72,6 +74,8 @@ async function check(): Promise<boolean> {
     const ok = results.every((result) => result.ok);
     console.log(summaryOf(results));
     for (const test of selectTests(tests, changed, words)) if (!selected.includes(test)) console.log(`${test} did not run: its suite has its own make target`);
+    const untimely = rest.filter((test) => !selected.includes(test)).map((test) => test.replace(/^tests\/e2e\/|\.test\.mjs$/g, ''));
+    if (untimely.length > 0) console.log(`These concern the change too, but did not fit into the time; ALL=1 runs them: ${untimely.join(' ')}`);
     if (selected.length === 0) console.log('No test ran. ONLY=WORD adds the tests whose path contains the word.');
     console.log(`check: ${ok ? 'passed' : 'FAILED'}; it left out ${tests.length - selected.length} of ${tests.length} test files and ${GATES.length - gates.length} of ${GATES.length} lint gates`);
     return ok;

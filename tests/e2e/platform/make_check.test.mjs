@@ -20,8 +20,12 @@ function write(files, text = 'edited\n') {
 }
 
 write([...GATES, 'ts.mjs', 'without-sudo', 'test-unit', 'test-e2e', 'fuzz'].map((name) => `tools/${name}`), '#!/bin/sh\necho "${0#*/}" "$@" >>build/calls\n[ "${0#*/}" != "$FAILS" ]\n');
-write(['src/core/url.c', 'src/core/old.c', 'tests/e2e/times.txt', 'tests/e2e/cpu-limits.txt', 'tests/fuzz/url_fuzz.c', 'tests/e2e/cors.test.mjs', 'tests/mixed/upgrade.test.mjs'], '');
+write(['src/core/url.c', 'src/core/old.c', 'tests/e2e/cpu-limits.txt', 'tests/fuzz/url_fuzz.c', 'tests/e2e/cors.test.mjs', 'tests/mixed/upgrade.test.mjs'], '');
 write(['url', 'url_paths', 'urlencoded'].map((name) => `tests/unit/core/${name}_test.c`), '');
+write(['tests/e2e/sources.txt'], 'src/proxy/ | proxy/\nsrc/proxy/cache/ | *cache\njs/runtime/ | modules/\n');
+const SECONDS = { 'proxy/cheap': 10, 'proxy/dear': 120, 'proxy/retries': 200, 'policies/big_cache': 1, 'modules/chain': 25 };
+write(Object.keys(SECONDS).map((name) => `tests/e2e/${name}.test.mjs`), '');
+write(['tests/e2e/times.txt'], Object.entries(SECONDS).map(([name, seconds]) => `tests/e2e/${name}.test.mjs | ${seconds} | ${seconds}\n`).join(''));
 write(['.gitignore'], 'build\n');
 git('init', '--quiet', '--initial-branch=main');
 git('add', '--all');
@@ -48,7 +52,37 @@ test('a C file gets its gates and its unit tests, also after a commit on the bra
         'test-e2e tests/e2e/cors.test.mjs', 'test-unit -R ^(core_url_paths_test|core_url_test)$',
         'without-sudo tools/build dev core_url_paths_test core_url_test', 'without-sudo tools/build fast',
     ]);
-    assert.match(stdout, /\ncheck: passed; it left out 3 of 6 test files and \d+ of \d+ lint gates\n$/);
+    assert.match(stdout, /\ncheck: passed; it left out 8 of 11 test files and \d+ of \d+ lint gates\n$/);
+});
+
+function endToEndOf(files, env) {
+    write(files);
+    const { stdout, calls } = check(env);
+    const names = calls.find((call) => call.startsWith('test-e2e ')).match(/(?<=e2e\/)\S+(?=\.test)/g);
+    return [names.sort().join(' '), /ALL=1 runs them: (.*)/.exec(stdout)?.[1]];
+}
+
+test('a source gets the end-to-end tests of its longest row', () => {
+    assert.deepEqual(endToEndOf(['src/proxy/cache/key.c']), ['policies/big_cache', undefined]);
+    assert.deepEqual(endToEndOf(['js/runtime/web/url.ts']), ['modules/chain', undefined]);
+});
+
+test('what does not fit into the time is named, and a test with the name of the file comes first', () => {
+    assert.deepEqual(endToEndOf(['src/proxy/steps.c']), ['proxy/cheap proxy/dear', 'proxy/retries']);
+    assert.deepEqual(endToEndOf(['src/proxy/proxy_retries.c', 'js/runtime/a.ts']), ['modules/chain proxy/cheap proxy/retries', 'proxy/dear']);
+    assert.deepEqual(endToEndOf(['src/proxy/steps.c'], { ALL: '1' }), ['proxy/cheap proxy/dear proxy/retries', undefined]);
+});
+
+test('the real table has a row for each source, and names only what exists', async () => {
+    buildSync({ entryPoints: ['tools/check/sources.ts'], bundle: true, platform: 'node', format: 'esm', outfile: join(cwd, 'build/sources.mjs') });
+    const { readSources, sourceOf } = await import(join(cwd, 'build/sources.mjs'));
+    const find = (...args) => execFileSync('find', [...args, '-type', 'f'], { encoding: 'utf8' }).trim().split('\n');
+    const sources = readSources();
+    const files = find('src', 'js', 'tools', 'examples');
+    const tests = find('tests/e2e', '-name', '*.test.mjs');
+    assert.deepEqual(files.filter((file) => /^(src|js)\/.*\.([ch]|tsx?)$/.test(file) && sourceOf(file, sources) === undefined), []);
+    assert.deepEqual([...sources.keys()].filter((source) => !files.some((file) => file.startsWith(source))), []);
+    assert.deepEqual([...sources.values()].flat().filter((pattern) => !tests.some((name) => pattern.test(name))), []);
 });
 
 test('a page builds nothing', () => {
