@@ -11,7 +11,7 @@ export const RECORD = 'tests/release-check.json';
 export interface Entry {
     /** "stopped": it began, but did not end. */
     result: 'passed' | 'failed' | 'skipped' | 'stopped';
-    /** The hash of the tracked files that the stage does not ignore. */
+    /** The hash of the stage's command, and of the tracked files that it does not ignore. */
     inputs: string;
     commit: string;
     /** When it was recorded, in ISO 8601 and UTC. */
@@ -61,10 +61,10 @@ export class Checkout {
     readonly commit: string = git('rev-parse', 'HEAD');
     readonly #files: string[][] = gitPaths('ls-tree', '-r', this.commit).map((line) => line.split('\t'));
 
-    inputsOf({ ignores, tests }: Stage): string {
+    inputsOf({ run, ignores, tests }: Stage): string {
         const isTest = (path: string): boolean => path.endsWith('.test.mjs') || path === DIFFERENCES;
         const isOthersTest = (path: string): boolean => isTest(path) && tests?.every((folder) => !path.startsWith(`tests/${folder}/`)) === true;
-        return hashOf(this.#files.filter(([, path]) => path !== RECORD && !ignores?.test(path) && !isOthersTest(path)));
+        return hashOf([run, this.#files.filter(([, path]) => path !== RECORD && !ignores?.test(path) && !isOthersTest(path))]);
     }
 
     /** A result belongs to a commit, so the work tree must equal it. */

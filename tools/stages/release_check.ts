@@ -71,9 +71,10 @@ class ReleaseCheck {
     }
 
     async attempt(stage: Stage): Promise<void> {
-        if (process.uptime() + this.#expectedSeconds(stage) > this.deadline) return;
+        const here = forThisMachine(stage);
+        if (process.uptime() + this.#expectedSeconds(here) > this.deadline) return;
         this.#save(stage, 'stopped', BEGUN); // however this attempt ends, an earlier pass no longer counts
-        const result = await this.#buildAndRun(stage);
+        const result = await this.#buildAndRun(here);
         if (!result.ok) this.#save(stage, this.#wasStopped(result) ? 'stopped' : 'failed', result);
         this.#checkout.requireUnchanged();
         if (result.ok) this.#save(stage, result.skips.length > 0 ? 'skipped' : 'passed', result);
@@ -90,7 +91,8 @@ class ReleaseCheck {
         }
         const count = (wanted: Status): number => rows.filter(({ status }) => status === wanted).length;
         const verdict = count('failed') > 0 ? 'failed' : count('passed') < rows.length ? 'incomplete' : 'passed';
-        console.log(`The logs are in ${LOGS}. Commit ${RECORD} to keep these results for another clone.`);
+        const subject = `Release check of ${(this.record.candidate ?? this.#checkout.commit).slice(0, 9)}: ${verdict}, ${count('passed')} of ${rows.length} passed`;
+        console.log(`The logs are in ${LOGS}. If another clone or the tag needs these results: git commit -m "${subject}" ${RECORD}`);
         console.log(`release-check: ${verdict} (of ${rows.length} stages, ${count('passed')} passed, ${count('failed')} failed, ${count('skipped')} skipped, ${count('outdated') + count('stopped') + count('not run')} to run)`);
         return EXIT_STATUS[verdict];
     }
@@ -157,13 +159,14 @@ export async function checkRelease(table: Table, names: string[]): Promise<numbe
     }
     if (CANDIDATE) {
         record.candidate = candidateOf(CANDIDATE);
-        console.log(`The candidate is ${record.candidate.slice(0, 12)}. Random searches from before it will run again.`);
+        console.log(`The candidate is ${record.candidate.slice(0, 12)}. Random searches from before it will run again, if their inputs have changed.`);
         writeRecord(record, table);
     }
     for (const name of Object.keys(process.env)) if (!MACHINE_VARIABLES.some((pattern) => pattern.test(name))) delete process.env[name];
     process.env.DGATE_BIN = RELEASE_BIN;
 
+    console.log('Do not commit during this run: the programs contain the commit, and some stages compare two builds.');
     for (const stage of stages.sort((a, b) => check.rankOf(a) - check.rankOf(b)))
-        if (names.length > 0 || check.statusOf(stage) !== 'passed') await check.attempt(forThisMachine(stage));
+        if (names.length > 0 || check.statusOf(stage) !== 'passed') await check.attempt(stage);
     return check.report();
 }

@@ -10,6 +10,8 @@ const IDLE = 'nice -n 19'; // takes only the CPU time that the tests leave
 const ROOT = ['root', 'namespaces'];
 const HISTORY = 'the git history';
 const MANUAL = /^(docs\/|README\.md$|CONTRIBUTING\.md$)/;
+// All but the code that replicates and stores, its fault tests, and the script that builds their etcd.
+const OUTSIDE_CLUSTER = /^(?!src\/(state|process|core\/io|control\/cluster)\/|tests\/cluster\/|tests\/e2e\/(cluster\/|lib\/(cluster|operator_actions)\.mjs$)|tools\/etcd$)/;
 const DEBIAN_13 = 'build/chroot/trixie/build';
 const [LAST_RELEASE] = readNames('tests/mixed/last-release');
 
@@ -23,13 +25,12 @@ const inParts = (count: number, row: Row): Row[] =>
 const soak = (script: string, minutes: number): Row => ({ name: `soak:${script}`, run: `node tests/soak/${script}.mjs`, minutes, seed: 1 });
 
 const faults = (seed: number, settings: string, minutes: number): Row =>
-    ({ name: `soak-cluster:${seed}`, run: `FAULTS=100 ETCD=3.4,3.5,3.6 ${settings} node tests/cluster/run.mjs`, minutes, seed, needs: [...ROOT, 'Go', 'loop devices'] });
+    ({ name: `soak-cluster:${seed}`, run: `FAULTS=100 ETCD=3.4,3.5,3.6 ${settings} node tests/cluster/run.mjs`, minutes, seed, needs: [...ROOT, 'Go', 'loop devices'], ignores: OUTSIDE_CLUSTER, tests: [] });
 
 const BUILDS: Build[] = [
     { name: 'release', run: 'make release', minutes: 7, output: `${BUILD}/release/bin/dgate-server` },
     { name: 'debian-13', run: `${IDLE} tools/http3 build`, minutes: 7, output: `${DEBIAN_13}/fast/bin/dgate-server` },
     { name: 'released', run: `${IDLE} make released`, minutes: 3, output: `${BUILD}/released/${LAST_RELEASE}/built`, lane: 'idle' },
-    { name: 'fast', run: 'make fast', minutes: 4, output: `${BUILD}/fast/bin/dgate-server` },
     { name: 'sanitized', run: 'make sanitized', minutes: 4, output: `${BUILD}/dev/bin/dgate-server` },
     { name: 'fuzz-targets', run: 'make fuzz-targets', minutes: 8, output: `${BUILD}/fuzz/fuzz/http1_reader` },
     { name: 'dist', run: 'make -o release dist', minutes: 14, output: `${BUILD}/dist/SHA256SUMS`, builds: ['release'] },
@@ -74,7 +75,6 @@ const SLOW: Row[] = [
     target('interop-collector', 6, { needs: ['Go'], tests: [] }),
     target('interop-llama', 2, { needs: ['micromamba'], tests: [] }),
     { name: 'lint-all', run: 'make deps-lint; tools/check-tidy --all', minutes: 12, builds: [], ignores: MANUAL, tests: [] },
-    ...inParts(2, { name: 'test-fast', run: 'make e2e PRESET=fast', minutes: 36, builds: ['fast'], tests: ['e2e'] }),
     target('test-sanitized-short', 5, { builds: ['sanitized'], ignores: MANUAL, tests: ['e2e'] }),
     ...inParts(4, target('test-sanitized', 64, { builds: ['sanitized'], skipsCoveredBy: 'test', tests: ['e2e'] })),
     target('test-http3-sanitized', 20, { builds: [], needs: [...ROOT, 'Go'], tests: ['http3'] }),
@@ -99,6 +99,7 @@ const SEARCHES: Row[] = [
         run: `etcd=$(tools/etcd ${version}); DGATE_ETCD=$etcd tools/test-e2e tests/e2e/cluster/cluster_{quota,recovery}.test.mjs`,
         minutes: 6,
         needs: ['Go'],
+        ignores: OUTSIDE_CLUSTER,
         tests: ['e2e'],
     })),
     faults(3, 'NODES=3', 21),

@@ -163,6 +163,14 @@ test('a pass counts for its inputs, and that of a random search since the candid
     assert.equal(record().stages.fuzz.seed, 15);
 });
 
+test('a pass ends when the command of its stage changes, and the advice names the result', () => {
+    const table = { stages: [step('a'), step('b')] };
+    const { run, git } = repository(table);
+    assert.ok(run().stdout.includes(`"Release check of ${git('rev-parse', 'HEAD').slice(0, 9)}: passed, 2 of 2 passed"`));
+    table.stages[1].run += ' longer';
+    assert.equal(run().outcome, 'b => passed');
+});
+
 test('an edited test file outdates only the stages that may run it', () => {
     const { cwd, run, commit } = repository({ stages: [step('any'), step('none', 'true', { tests: [] }), ...['http', 'http3', 'mixed'].map((name) => step(name, 'true', { tests: [name] }))] });
     for (const name of ['http3', 'mixed']) mkdirSync(join(cwd, 'tests', name));
@@ -208,4 +216,9 @@ test('the real table has each suite of the Makefile, and names only what exists'
     }
     const unstaged = targets.filter((name) => /^(test|lint|soak|fuzz|interop)/.test(name) && !steps.some((other) => other.name.split(':')[0] === name));
     assert.deepEqual(unstaged, ['test-slow']); // "test" runs its files
+    for (const { ignores } of TABLE.stages.filter(({ name }) => name.startsWith('soak-cluster:'))) {
+        const watched = ['src/state/store/store.c', 'src/process/launch.c', 'src/core/io/loop.c', 'src/control/cluster/cluster.c', 'tests/cluster/faults.mjs', 'tools/etcd'];
+        for (const file of watched) assert.ok(existsSync(file) && !ignores.test(file), file);
+        assert.ok(ignores.test('src/proxy/request/proxy_request.h'));
+    }
 });
