@@ -72,7 +72,9 @@ void config_destroy(struct config *c)
         finish_key(c, &keys_all[i]);
     config_set_certificate(&c->proxy.tls, NULL, NULL);
     config_set_certificate(&c->admin.tls, NULL, NULL);
-    json_decref(c->top_level);
+    json_decref(c->top_level.first);
+    json_decref(c->top_level.set);
+    json_decref(c->top_level.given);
     json_decref(c->certificate_files);
     json_decref(c->static_scopes);
     json_decref(c->origins);
@@ -137,15 +139,29 @@ unsigned config_path_flags(const struct config *c)
            (c->proxy.allow_encoded_backslash ? URL_PATH_BACKSLASH : 0U);
 }
 
+static json_t *write_top_level(const struct config_top_level *t)
+{
+    return json_pack("{s:O*, s:O*, s:O*}", "first", t->first, "set", t->set, "given", t->given);
+}
+
+static struct config_top_level read_top_level(const json_t *json)
+{
+    return (struct config_top_level){
+        .first = json_incref(json_object_get(json, "first")),
+        .set = json_incref(json_object_get(json, "set")),
+        .given = json_incref(json_object_get(json, "given")),
+    };
+}
+
 json_t *config_to_json(const struct config *c)
 {
     json_t *file = c->file == NULL ? json_null() : json_text_string(str_of(c->file));
-    return json_pack("{s:o, s:o, s:o, s:o, s:O*, s:O*, s:O*, s:O*, s:O*, s:o}", "file", file,
-                     "keys", reader_write(c), "certificate", write_certificate(&c->proxy.tls),
+    return json_pack("{s:o, s:o, s:o, s:o, s:O*, s:O*, s:o, s:O*, s:O*, s:o}", "file", file, "keys",
+                     reader_write(c), "certificate", write_certificate(&c->proxy.tls),
                      "admin_certificate", write_certificate(&c->admin.tls), "certificate_files",
                      c->certificate_files, "static_scopes", c->static_scopes, "top_level",
-                     c->top_level, "origins", c->origins, "local_ca", c->local_ca, "automatic",
-                     write_automatic(c));
+                     write_top_level(&c->top_level), "origins", c->origins, "local_ca", c->local_ca,
+                     "automatic", write_automatic(c));
 }
 
 enum err_code config_from_json(const json_t *json, struct config **ret, struct err *e)
@@ -162,7 +178,7 @@ enum err_code config_from_json(const json_t *json, struct config **ret, struct e
     read_certificate(&c->proxy.tls, json_object_get(json, "certificate"));
     read_certificate(&c->admin.tls, json_object_get(json, "admin_certificate"));
     c->certificate_files = json_incref(json_object_get(json, "certificate_files"));
-    c->top_level = json_incref(json_object_get(json, "top_level"));
+    c->top_level = read_top_level(json_object_get(json, "top_level"));
     c->static_scopes = json_incref(json_object_get(json, "static_scopes"));
     c->origins = json_incref(json_object_get(json, "origins"));
     c->local_ca = json_incref(json_object_get(json, "local_ca"));

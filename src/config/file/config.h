@@ -258,6 +258,15 @@ struct config_automatic {
     bool http2_window_memory;
 };
 
+/* What the loader records about the form of the file. Each member may be NULL. */
+struct config_top_level {
+    /* The index of the first top-level entry of each list that has one, such as {"routes": 0}. NULL
+     * if the file has neither such entries nor "sites". */
+    json_t *first;
+    json_t *set;   /* the name of the set of those entries */
+    json_t *given; /* has the paths of keys as members; see reloadable_note_given() */
+};
+
 struct config {
     char *file; /* NULL: built-in defaults */
     char *version;
@@ -394,9 +403,7 @@ struct config {
      * MODEL_FROM_CONFIG form. JSON null if there are none. In each list, the entries of the file's
      * top level follow those of proxy.init_resources. */
     json_t *init_resources;
-    /* "first": the index of the first top-level entry of each list that has one, such as
-     * {"routes": 0}. It may be absent. May be NULL. */
-    json_t *top_level;
+    struct config_top_level top_level;
     /* The entries that name certificate files: [{"list": "domains", "index": 0, "files": {"cert":
      * PATH, ...}}, ...]. May be NULL. */
     json_t *certificate_files;

@@ -54,5 +54,5 @@ bool init_attempt_respects_others(const struct init_attempt *a)
 
 bool init_attempt_has_top_level(const struct config *config)
 {
-    return json_object_get(config->top_level, "first") != NULL;
+    return config->top_level.first != NULL;
 }

@@ -26,7 +26,7 @@ struct init_hash init_hash_of_entry(json_t *entry, json_t *files)
 
 static void hash_lists(const struct config *config, const json_t *lists, char out[JSON_HASH_SIZE])
 {
-    const json_t *const parts[] = {lists, json_object_get(config->top_level, "first")};
+    const json_t *const parts[] = {lists, config->top_level.first};
     json_t *prefix =
         json_sprintf("%d %s ", (int)config->disable_default_namespace, config->proxy.init_set);
     json_hash_values(json_text_str(prefix), parts, ARRAY_LEN(parts), out);

@@ -34,7 +34,7 @@ static bool is_in_own_set(const struct init_attempt *a, struct str key)
 {
     uint64_t joined = 0;
     char *set = change_set_of(a->read, key, &joined);
-    const struct str own = json_text_member(a->config->top_level, "set");
+    const struct str own = json_text_str(a->config->top_level.set);
     const bool is_own =
         a->set.len > 0 ? str_eq(str_of(set), a->set) : set == NULL || str_eq(str_of(set), own);
     free(set);

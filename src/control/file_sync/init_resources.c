@@ -162,8 +162,7 @@ static void collect(struct init_attempt *a)
         init_grants_init(&a->grants, a->read, a->writer.slot);
     for (size_t l = 0; l < ARRAY_LEN(LISTS); l++) {
         const json_t *list = json_object_get(a->config->init_resources, LISTS[l].list);
-        const json_t *first =
-            json_object_get(json_object_get(a->config->top_level, "first"), LISTS[l].list);
+        const json_t *first = json_object_get(a->config->top_level.first, LISTS[l].list);
         const size_t initial = first != NULL ? (size_t)json_integer_value(first) : SIZE_MAX;
         entries += json_array_size(list);
         for (size_t i = 0; i < json_array_size(list); i++) {

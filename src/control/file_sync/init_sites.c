@@ -109,7 +109,7 @@ json_t *init_sites_surplus(const struct model_resource *entry, change_merge_mask
 
 const char *init_sites_late_tag(const struct config *c, enum model_kind kind, size_t index)
 {
-    const size_t first = (size_t)json_get_int(json_object_get(c->top_level, "first"), "routes");
+    const size_t first = (size_t)json_get_int(c->top_level.first, "routes");
     if (kind != MODEL_ROUTE || index < first)
         return NULL;
     return json_string_value(
@@ -160,7 +160,7 @@ static json_t *keys_of(const json_t *route, const char *late_tag)
 static json_t *index_sites(const struct config *c)
 {
     const json_t *routes = json_object_get(c->init_resources, "routes");
-    const size_t first = (size_t)json_get_int(json_object_get(c->top_level, "first"), "routes");
+    const size_t first = (size_t)json_get_int(c->top_level.first, "routes");
     json_t *sites = json_object();
     for (size_t i = first; i < json_array_size(routes); i++) {
         char path[PATH_SIZE];

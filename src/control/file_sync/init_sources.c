@@ -75,8 +75,7 @@ static void source_init(struct source *found, struct init_sources *s, const stru
     buf_init(&found->key, STORE_KEY_MAX);
     (void)snprintf(found->list, sizeof(found->list), "%ss", model_kind_name(ref->kind));
     const json_t *list = json_object_get(s->config->init_resources, found->list);
-    const json_t *start =
-        json_object_get(json_object_get(s->config->top_level, "first"), found->list);
+    const json_t *start = json_object_get(s->config->top_level.first, found->list);
     if (ref->kind == MODEL_DOCUMENT || !model_key(&found->key, ref) || start == NULL)
         return;
     const size_t first = (size_t)json_integer_value(start);

@@ -57,7 +57,7 @@ static void mark_top_level(struct config *c, const struct resources_input *in)
             json_put_int(first, name, (json_int_t)n);
     }
     if (json_object_size(first) > 0)
-        json_put_shared(c->top_level, "first", first);
+        c->top_level.first = json_incref(first);
     json_decref(first);
 }
 
@@ -102,7 +102,6 @@ static struct config *build(json_t *tree, const char *path, struct report *r)
     struct top_level top;
     struct config *c = mem_alloc(sizeof(*c));
     c->file = path == NULL ? NULL : mem_strdup(path);
-    c->top_level = json_object();
     top_level_check_values(tree, r);
     reloadable_note_given(c, tree);
     json_t *locations = top_level_locate(tree, r);
@@ -123,10 +122,10 @@ static struct config *build(json_t *tree, const char *path, struct report *r)
     entry_lines_add(&sites.lines, top.lists, site_keys, r);
     json_decref(site_keys);
     /* An empty "sites" says that there is none, so it deletes the last one. */
-    if (sites.document != NULL && json_object_get(c->top_level, "first") == NULL)
-        json_put(c->top_level, "first", json_object());
-    if (top.set != NULL && top.lists != NULL)
-        json_put_shared(c->top_level, "set", top.set);
+    if (sites.document != NULL && c->top_level.first == NULL)
+        c->top_level.first = json_object();
+    if (top.lists != NULL)
+        c->top_level.set = json_incref(top.set);
     kubernetes_keys_check_resources(tree, c, r);
     top_level_finish(&top);
     tls_files_read(c, r);

@@ -92,6 +92,12 @@ static bool same_object(const json_t *a, const json_t *b)
     return json_object_size(a) + json_object_size(b) == 0 || json_equal(a, b) != 0;
 }
 
+static bool same_top_level(const struct config_top_level *a, const struct config_top_level *b)
+{
+    return (a->first == NULL) == (b->first == NULL) && same_object(a->first, b->first) &&
+           same(a->set, b->set) && same_object(a->given, b->given);
+}
+
 /* Takes both values. */
 static bool take_equal(json_t *a, json_t *b)
 {
@@ -151,7 +157,7 @@ bool reloadable_equal(const struct config *a, const struct config *b)
     return same_keys(a, b, is_resources) && same_certificates(a, b) &&
            same_files(a->static_scopes, b->static_scopes) &&
            same_files(a->certificate_files, b->certificate_files) &&
-           same_object(a->top_level, b->top_level) &&
+           same_top_level(&a->top_level, &b->top_level) &&
            take_equal(hash_resources(a), hash_resources(b));
 }
 
@@ -175,14 +181,12 @@ void reloadable_note_given(struct config *c, const json_t *tree)
             note_given(given, fields_member(tree, "proxy"), k->path);
     }
     note_given(given, fields_member(tree, "limits"), "limits.replace_grace_ms");
-    if (json_object_size(given) > 0)
-        json_put_shared(c->top_level, "given", given);
-    json_decref(given);
+    c->top_level.given = given;
 }
 
 bool reloadable_is_given(const struct config *c, const char *path)
 {
-    return json_object_get(json_object_get(c->top_level, "given"), path) != NULL;
+    return json_object_get(c->top_level.given, path) != NULL;
 }
 
 static bool follows_sites(const struct keys_key *k, const struct config *c)

@@ -34,7 +34,7 @@ bool reloadable_equal_for_workers(const struct config *a, const struct config *b
 /* Exchanges all that reloadable_equal_for_control() ignores. */
 void reloadable_swap_sites(struct config *a, struct config *b);
 
-/* Records in c->top_level which of the settings that sites imply the file gives itself, and whether
+/* Records in c->top_level.given which of the settings that sites imply the file gives itself, and whether
  * it gives the drain timeout. Call it before the sites are expanded. */
 void reloadable_note_given(struct config *c, const json_t *tree);
 bool reloadable_is_given(const struct config *c, const char *path);

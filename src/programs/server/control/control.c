@@ -715,7 +715,7 @@ static void initialize(struct control *c)
     init_takeover_finish(&c->takeover);
     c->takeover = (struct init_takeover){0};
     if (!is_replica || atomic_load(&c->scoreboard->is_reloading) == 0 ||
-        json_object_get(c->launch->config->top_level, "first") == NULL) {
+        c->launch->config->top_level.first == NULL) {
         apply_file(c);
         return;
     }

@@ -270,7 +270,7 @@ void reconfigure_reload(struct reconfigure *r, const char *cause)
         return;
     case CONFIG_RELOAD_UNCHANGED:
         r->is_unchanged = true;
-        if (json_object_get(c->top_level, "first") != NULL)
+        if (c->top_level.first != NULL)
             break; /* control compares the top-level entries with the store */
         config_destroy(c);
         r->outcome = RELOAD_SOCKET_UNCHANGED;

@@ -108,7 +108,7 @@ static void start_with_services(const char *id, const char *names)
     const struct config config = {.file = (char[]){"c.yaml"},
                                   .proxy.init_set = (char[]){""},
                                   .init_resources = json_pack("{s:o}", "services", list),
-                                  .top_level = json_pack("{s:{s:i}}", "first", "services", 0)};
+                                  .top_level.first = json_pack("{s:i}", "services", 0)};
     const struct init_node node = {.sink = fixture.sink,
                                    .store = fixture.store,
                                    .engine = fixture.engine,
@@ -119,7 +119,7 @@ static void start_with_services(const char *id, const char *names)
     init_node_apply(&node, on_done, &a);
     until(a.calls > 0);
     json_decref(config.init_resources);
-    json_decref(config.top_level);
+    json_decref(config.top_level.first);
     assert_int_equal(a.code, ERR_OK);
 }
 
