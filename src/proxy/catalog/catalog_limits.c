@@ -17,17 +17,25 @@
 
 #include "config/model/policies/variable_key.h"
 #include "config/model/routes/rate_limits.h"
+#include "core/base/buf.h"
 #include "core/base/container.h"
 #include "core/base/mem.h"
 #include "core/base/time_units.h"
 
+enum { TEXT_MAX = 4 * MODEL_NAME_MAX };
+
 static struct str __attribute__((format(printf, 1, 2))) format(const char *fmt, ...)
 {
+    struct buf b;
+    struct str text = {0};
     va_list args;
+    buf_init(&b, TEXT_MAX);
     va_start(args, fmt);
-    const char *text = mem_vprintf(fmt, args);
+    const bool fits = buf_vaddf(&b, fmt, args);
     va_end(args);
-    return str_of(text);
+    assert(fits);
+    text.p = buf_take(&b, &text.len);
+    return text;
 }
 
 /* The key borrows from by. */
