@@ -415,8 +415,8 @@ static uint64_t refresh_slot(struct node_quotas *q, uint32_t set, int way,
     const bool has_base = s->own.write_id != BASE_UNKNOWN;
     if (has_base && !is_own && stored.own.month == s->base)
         return stored.revision;
-    /* A store that has lost the record, as in a recovery, gets this slot's counts again. */
-    if (!stored.exists && s->own.version != s->first_version &&
+    /* A store that has lost this node's record, as in a recovery, gets the counts again. */
+    if (stored.revision == 0 && s->own.version != s->first_version &&
         (has_base ? s->base : s->own.counts.month) > 0)
         set_dirty(q, set, way, true);
     else if (!is_dirty(q, set, way))

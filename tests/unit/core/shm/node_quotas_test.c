@@ -168,7 +168,7 @@ static void test_lost_record_is_written_again(void **state)
     assert_int_equal(flush(w), 1);
     commit(w);
     assert_int_equal(flush(w), 0);
-    w->stored = (struct node_quotas_stored){0};
+    w->stored = (struct node_quotas_stored){.others.month = 10, .exists = true};
     node_quotas_refresh(&w->q, b.key, &w->loader);
     assert_int_equal(collect(w), 2);
 }
