@@ -59,7 +59,7 @@ static void test_deferred_keys(void **state)
           "proxy.host \"0.0.0.0\" [\"127.0.0.1\",\"::1\"];", true);
     merge("admin: {enabled: false}", "{}", "admin.enabled false true;", true);
     merge("{}", "admin: {health_port: 0, health_host: \"::1\", health_metrics: true}",
-          "admin.health_host [] \"::1\";admin.health_port -1 0;admin.health_metrics false true;",
+          "admin.health_port -1 0;admin.health_host [] \"::1\";admin.health_metrics false true;",
           true);
     merge("{}", "proxy: {health_path: /up}", "", false);
     merge("{}", "limits: {node_counts: 2048}", "limits.node_counts 16384 2048;", true);
