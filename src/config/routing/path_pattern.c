@@ -81,7 +81,7 @@ static enum err_code read_escape(struct parser *ps)
     if (octet == '\0' || octet == '\\')
         return err_set(ps->e, ERR_INVALID, "%%%02X at offset %zu is not allowed in a path", octet,
                        ps->at);
-    add_encoded(ps, (char)octet, &URL_CLASS_UNRESERVED);
+    add_encoded(ps, (char)octet, &url_class_unreserved);
     ps->at += ESCAPE_SIZE;
     return ERR_OK;
 }
@@ -98,7 +98,7 @@ static enum err_code read_literal(struct parser *ps)
                        ps->at);
     if ((unsigned char)c < 0x20 || c == 0x7f)
         return err_set(ps->e, ERR_INVALID, "there is a control character at offset %zu", ps->at);
-    add_encoded(ps, c, &URL_CLASS_PATH);
+    add_encoded(ps, c, &url_class_path);
     ps->at++;
     return ERR_OK;
 }

@@ -396,8 +396,8 @@ bool url_decode(struct buf *b, struct str s, bool plus)
     return true;
 }
 
-const struct url_class URL_CLASS_UNRESERVED = {.char_class = CHAR_CLASS_UNRESERVED};
-const struct url_class URL_CLASS_PATH = {.char_class = CHAR_CLASS_PATH};
+const struct url_class url_class_unreserved = {.char_class = CHAR_CLASS_UNRESERVED};
+const struct url_class url_class_path = {.char_class = CHAR_CLASS_PATH};
 
 static inline bool is_kept(char c, const struct url_class *class)
 {
@@ -439,7 +439,7 @@ bool url_encode_as(struct buf *b, struct str s, const struct url_class *class)
 
 bool url_encode(struct buf *b, struct str s)
 {
-    return url_encode_as(b, s, &URL_CLASS_UNRESERVED);
+    return url_encode_as(b, s, &url_class_unreserved);
 }
 
 bool url_add_param(struct buf *b, const char *name, struct str value)

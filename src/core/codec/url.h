@@ -83,15 +83,15 @@ struct url_class {
     bool except[256];
 };
 
-extern const struct url_class URL_CLASS_UNRESERVED; /* RFC 3986 section 2.3 */
-extern const struct url_class URL_CLASS_PATH;       /* pchar and "/", but not "%" */
+extern const struct url_class url_class_unreserved; /* RFC 3986 section 2.3 */
+extern const struct url_class url_class_path;       /* pchar and "/", but not "%" */
 
 /* Appends s with the octets outside the class percent-encoded, in upper case. Returns false and
  * leaves b unchanged if it is full. */
 bool url_encode_as(struct buf *b, struct str s, const struct url_class *class)
     __attribute__((warn_unused_result));
 
-/* The same for URL_CLASS_UNRESERVED. */
+/* The same for url_class_unreserved. */
 bool url_encode(struct buf *b, struct str s) __attribute__((warn_unused_result));
 
 /* Like url_encode_as(), into memory with three bytes for each octet to encode. Returns the end of

@@ -48,7 +48,7 @@ static char *put_encoded(char *to, struct str s)
 {
     for (size_t i = 0; i < s.len; i++) {
         if (needs_encoding(s, i))
-            to = url_encode_to(to, str_slice(s, i, i + 1), &URL_CLASS_UNRESERVED);
+            to = url_encode_to(to, str_slice(s, i, i + 1), &url_class_unreserved);
         else
             *to++ = s.p[i];
     }

@@ -35,7 +35,7 @@ static bool encode(struct arena *a, struct str name, struct str *ret)
     if (out == NULL)
         return false;
     out[0] = '/';
-    *ret = (struct str){out, (size_t)(url_encode_to(out + 1, name, &URL_CLASS_PATH) - out)};
+    *ret = (struct str){out, (size_t)(url_encode_to(out + 1, name, &url_class_path) - out)};
     return true;
 }
 

@@ -209,7 +209,7 @@ static void test_encode_as(void **state)
     buf_clear(&b);
     assert_true(url_encode_as(&b, text, &any));
     assert_true(str_eq(buf_str(&b), STR("\0 !#%25/~\x7f\xff")));
-    *url_encode_to(space, text, &URL_CLASS_PATH) = '\0';
+    *url_encode_to(space, text, &url_class_path) = '\0';
     assert_string_equal(space, "%00%20!%23%25/~%7F%FF");
     buf_finish(&b);
 }
