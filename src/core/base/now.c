@@ -1,12 +1,13 @@
 #include "core/base/now.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <time.h>
 
 #include "core/base/paused_time.h"
 #include "core/base/time_units.h"
 
-enum { TEXT_SIZE = 64 };
+enum { TEXT_SIZE = 64, DAY_S = 24 * 60 * 60 };
 
 static struct timespec read_clock(clockid_t id)
 {
@@ -92,9 +93,11 @@ bool now_parse_rfc3339(struct str text, unsigned flags, int64_t *ret_ms)
         rest = strptime(rest, "T%H:%M:%S", &at);
         rest = rest != NULL ? strptime(read_fraction(rest, &ms), "%z", &at) : NULL;
     }
-    if (rest != copy + text.len || ((flags & NOW_PARSE_STORED) == 0 && !day_exists(&at)))
-        return false;
     const long utc_offset = at.tm_gmtoff; /* timegm() sets it to 0 */
+    if (rest != copy + text.len)
+        return false;
+    if ((flags & NOW_PARSE_STORED) == 0 && (!day_exists(&at) || labs(utc_offset) >= DAY_S))
+        return false;
     *ret_ms = ((int64_t)timegm(&at) - utc_offset) * MS_PER_S + ms;
     return true;
 }

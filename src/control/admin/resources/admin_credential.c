@@ -130,8 +130,8 @@ static void resolve_expiry(json_t *body, struct model_problems *problems)
         return;
     if (!expiry_read(json_text_str(given), now, &ms) || ms <= now) {
         model_problems_add(problems, "expires",
-                           "must be in the future: a time such as 2027-01-31T12:00:00Z, a date, or "
-                           "a duration such as 90d");
+                           "must be in the future, on a day that exists: a time such as "
+                           "2027-01-31T12:00:00Z, a date, or a duration such as 90d");
         return;
     }
     now_rfc3339(ms, text);

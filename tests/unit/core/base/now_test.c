@@ -57,6 +57,8 @@ static void test_parse(void **state)
         {"2027-04-31", NOW_PARSE_DATE, BAD},
         {"2027-13-01", NOW_PARSE_DATE | NOW_PARSE_STORED, BAD},
         {"2027-01-00T00:00:00Z", 0, BAD},
+        {"1970-01-02T01:00:00+25:00", 0, BAD},
+        {"1970-01-02T01:00:00+25:00", NOW_PARSE_STORED, 0},
         {"2027-01-31T24:00:00Z", 0, BAD},
         {"2027-01-31", 0, BAD},
         {"2027-01-31T12:00:00", NOW_PARSE_DATE, BAD},
