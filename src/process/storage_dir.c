@@ -14,6 +14,7 @@
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/base/now.h"
+#include "state/commit/format_floor.h"
 #include "state/commit/store_damage.h"
 #include "state/store/store_check.h"
 #include "state/store/store_dir.h"
@@ -227,6 +228,35 @@ enum err_code storage_dir_find_store(const char *dir, char **path, struct err *e
     }
     *path = store_view_find(dir);
     return ERR_OK;
+}
+
+/* Only a server that applies top-level lists records the floor. */
+static bool has_format_floor(const struct config *c)
+{
+    struct store *s = NULL;
+    struct store_read *r = NULL;
+    struct err ignored = {0};
+    char *path = NULL;
+    bool has = false;
+    const size_t map_bytes = (size_t)c->limits.store_map_mb * 1024 * 1024;
+    if (storage_dir_find_store(c->storage_dir, &path, &ignored) == ERR_OK &&
+        store_open(path, STORE_READ_ONLY, map_bytes, &s, &ignored) == ERR_OK &&
+        store_read_begin(s, &r, &ignored) == ERR_OK) {
+        has = format_floor_is_in(r);
+        store_read_end(r);
+    }
+    store_close(s);
+    free(path);
+    return has;
+}
+
+bool storage_dir_ignored_lists(const struct config *c)
+{
+    if (!storage_dir_has_store(c))
+        return false;
+    const enum store_marker_lists lists = store_marker_read_lists(c->storage_dir);
+    return lists == STORE_MARKER_LISTS_UNKNOWN ? !has_format_floor(c)
+                                               : lists == STORE_MARKER_LISTS_IGNORED;
 }
 
 void storage_dir_release(struct storage_dir *d)

@@ -35,6 +35,10 @@ bool storage_dir_has_store(const struct config *c);
 enum err_code storage_dir_find_store(const char *dir, char **path, struct err *e)
     __attribute__((warn_unused_result));
 
+/* Returns true if the store that c names exists, and its last server would ignore the top-level
+ * lists of c. */
+bool storage_dir_ignored_lists(const struct config *c);
+
 /* Releases the lock and removes a temporary directory. d may be zeroed. */
 void storage_dir_release(struct storage_dir *d);
 

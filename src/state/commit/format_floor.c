@@ -7,6 +7,11 @@ bool format_floor_is_recorded(struct store_write *w)
     return store_write_get_number(w, RECORD) >= FORMAT_FLOOR;
 }
 
+bool format_floor_is_in(struct store_read *r)
+{
+    return store_get_number(r, RECORD) >= FORMAT_FLOOR;
+}
+
 enum err_code format_floor_record(struct store_write *w, struct err *e)
 {
     if (format_floor_is_recorded(w))

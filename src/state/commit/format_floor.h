@@ -13,6 +13,7 @@
 enum { FORMAT_FLOOR = 16 };
 
 bool format_floor_is_recorded(struct store_write *w);
+bool format_floor_is_in(struct store_read *r);
 
 /* Records the floor if it is missing, and raises the store's format to it. */
 enum err_code format_floor_record(struct store_write *w, struct err *e)

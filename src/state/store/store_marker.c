@@ -38,16 +38,19 @@ static const char *lists_path(const char *dir, char out[PATH_MAX])
     return snprintf(out, PATH_MAX, "%s/" STORE_MARKER_LISTS, dir) < PATH_MAX ? out : "";
 }
 
-bool store_marker_ignored_lists(const char *dir)
+enum store_marker_lists store_marker_read_lists(const char *dir)
 {
     char path[PATH_MAX];
     char text[sizeof("applied")] = "";
     const int fd = open(lists_path(dir, path), O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return errno == ENOENT && store_marker_read(dir) == STORE_MARKER_NONE;
+    if (fd < 0) {
+        return errno == ENOENT && store_marker_read(dir) == STORE_MARKER_NONE
+                   ? STORE_MARKER_LISTS_UNKNOWN
+                   : STORE_MARKER_LISTS_APPLIED;
+    }
     (void)!read(fd, text, sizeof(text) - 1);
     (void)close(fd);
-    return strcmp(text, "applied") != 0;
+    return strcmp(text, "applied") == 0 ? STORE_MARKER_LISTS_APPLIED : STORE_MARKER_LISTS_IGNORED;
 }
 
 static bool replace(const char *dir, enum store_marker before, enum store_marker after)

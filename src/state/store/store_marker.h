@@ -24,9 +24,14 @@ static inline bool store_marker_has_state(enum store_marker marker)
 /* Up to 0.3.0, this file says "ignored" or "applied" about the top-level lists of the configuration. */
 #define STORE_MARKER_LISTS "top-level-resources"
 
-/* Returns true if the last server of the store in dir ignored those lists. One that left no marker
- * at all did not know them. */
-bool store_marker_ignored_lists(const char *dir);
+enum store_marker_lists {
+    STORE_MARKER_LISTS_APPLIED,
+    STORE_MARKER_LISTS_IGNORED,
+    STORE_MARKER_LISTS_UNKNOWN, /* no marker at all: a store of 0.1.0, or a copy of the data file */
+};
+
+/* Returns what the last server of the store in dir did with those lists. */
+enum store_marker_lists store_marker_read_lists(const char *dir);
 
 /* Also removes STORE_MARKER_LISTS. Logs a failure, and returns false. */
 bool store_marker_write(const char *dir, enum store_marker marker);

@@ -1,6 +1,6 @@
 // Resources at the top level of the server's file. The same file works for the server and for apply.
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
@@ -57,7 +57,10 @@ test('a file can say that it is exact', () => withGateway({ workers: 1 }, async 
 }));
 
 for (const [release, prepare] of Object.entries({
-    '0.1.0': (data) => rmSync(join(data, 'store-standalone')),
+    '0.1.0': (data) => {
+        rmSync(data, { recursive: true });
+        execFileSync('tar', ['xf', 'tests/formats/8.tar.gz', '-C', join(data, '..')]);
+    },
     '0.3.0': (data) => writeFileSync(join(data, 'top-level-resources'), 'ignored 0123456789abcdef\n'),
 }))
     test(`lists that ${release} ignored stop a start until they are deleted or confirmed`, () => withGateway({ workers: 1 }, async (first) => {
@@ -90,6 +93,12 @@ for (const [release, prepare] of Object.entries({
         await startWith(lists, 200);
         await startWith(lists, 200);
     }));
+
+test('lists apply to a copy of only the data file, as mdb_copy makes it', () => withGateway({ workers: 1 }, async (first) => {
+    await first.stop();
+    for (const name of ['store-standalone', 'lock.mdb']) rmSync(join(first.dir, 'data', name), { force: true });
+    await withGateway({ ...first.config, routes: [route('top')] }, async (gateway) => assert.equal(await status(gateway, 'top'), 200), { dir: first.dir });
+}));
 
 test('lists apply to a new store whose first start was interrupted', () => withGateway({ workers: 1 }, async (first) => {
     await first.stop();

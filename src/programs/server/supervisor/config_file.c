@@ -11,16 +11,14 @@
 
 #define IGNORED_LIST                                                                               \
     "the store's last server ignored this list, and this release would apply it. Delete the "      \
-    "list, "                                                                                       \
-    "or confirm all top-level lists with: echo applied > %s/" STORE_MARKER_LISTS
+    "list, or confirm all top-level lists with: echo applied > %s/" STORE_MARKER_LISTS
 
 /* An upgrade must not open routes that were never served. */
 static enum err_code check_ignored_lists(const struct config *c, struct model_problems *problems,
                                          struct err *e)
 {
     const json_t *locations = json_object_get(c->origins, TOP_LEVEL_LOCATIONS);
-    if (locations == NULL || !storage_dir_has_store(c) ||
-        !store_marker_ignored_lists(c->storage_dir))
+    if (locations == NULL || !storage_dir_ignored_lists(c))
         return ERR_OK;
     json_each (location, locations)
         model_problems_add(problems, json_string_value(location), IGNORED_LIST, c->storage_dir);
