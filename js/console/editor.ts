@@ -11,6 +11,8 @@ import { drawSelection, EditorView, highlightActiveLine, highlightActiveLineGutt
 import { tags } from '@lezer/highlight';
 import { completeApi } from './completion.js';
 
+export { TEMPLATES } from './template_sources.js';
+
 export interface Diagnostic { line: number; column: number; text: string }
 export interface Editor {
     show(problems: Diagnostic[]): void;

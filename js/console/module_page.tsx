@@ -16,7 +16,8 @@ import { decode, encode } from './format.js';
 import { jsonText, parseJson } from './json.js';
 import { isMap } from './schema.js';
 import { displayName, routeTitle } from './sites.js';
-import { FIRST_TEMPLATE, TemplateSelect } from './templates.js';
+import { FIRST_TEMPLATE } from './template_sources.js';
+import { TemplateSelect } from './templates.js';
 
 const CHECK_DELAY_MS = 700; // after the last keystroke
 

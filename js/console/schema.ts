@@ -41,9 +41,10 @@ export const sectionOf = (s: Schema): Schema => s.anyOf?.[0] ?? s;
 /** Returns the list schema of a field that is a list, or that takes one value or a list. */
 export const listSchemaOf = (s: Schema): Schema | undefined => [s, ...s.anyOf ?? []].find(o => o.type === 'array');
 
+const fieldsOf = (s: Schema): Record<string, Schema> => sectionOf(s.items ?? s).properties ?? {};
+
 /** Removes the aliases of fields. Each follows its field, and the output schema lacks it. */
 function foldAliases(input: Schema, output: Schema): void {
-    const fieldsOf = (s: Schema) => sectionOf(s.items ?? s).properties ?? {};
     const [fields, stored] = [fieldsOf(input), fieldsOf(output)];
     let previous: Schema | undefined;
     for (const [name, s] of Object.entries(fields)) {
@@ -77,14 +78,10 @@ export function useSchema(kind: string): Schema | undefined {
 }
 
 /** Returns the schema of a member. Keys that the user chose have none. */
-export const memberOf = (s: Schema | undefined, name: string): Schema | undefined => {
-    const fields = s && sectionOf(s.items ?? s).properties;
-    return fields && Object.hasOwn(fields, name) ? fields[name] : undefined;
-};
+export const memberOf = (s: Schema | undefined, name: string): Schema | undefined => (s && Object.hasOwn(fieldsOf(s), name) ? fieldsOf(s)[name] : undefined);
 
 /** Gives the members of a value the manual's names, for display. */
 export function withAliases(value: Json | undefined, schema: Schema | undefined): Json | undefined {
-    if (schema === undefined) return value;
     if (Array.isArray(value)) return value.map(e => withAliases(e, schema)!);
     if (!isMap(value)) return value;
     return Object.fromEntries(Object.entries(value).map(([name, v]) => [memberOf(schema, name)?.alias ?? name, withAliases(v, memberOf(schema, name))!]));
