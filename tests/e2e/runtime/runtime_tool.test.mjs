@@ -856,7 +856,7 @@ test('check gives the diagnostics of TypeScript and of an upload', async () => {
         assert.match(all.stdout, /^types\.ts:2:14: error TS2322: Type 'number' is not assignable to type 'string'\.$/m);
         assert.match(all.stdout, /^types\.ts:3:32: error TS7006: Parameter 'ctx' implicitly has an 'any' type\.$/m);
         assert.match(all.stdout, /^refused\.js:1:32: error: eval\(\) is not available in modules$/m);
-        assert.match(all.stdout, /^nul\.ts:2:20: error: a NUL character \(U\+0000\) is not allowed in a source/m);
+        assert.match(all.stdout, /^nul\.ts: error: line 2 column 20: not UTF-8; save it as UTF-8$/m);
         assert.match(all.stdout, /^missing\.ts:1:19: error: no file found for import "\.\/gone"$/m);
         assert.match(all.stdout, /^api\.ts:2:38: error: sleep\(\) would block the worker/m);
         assert.doesNotMatch(all.stdout, /good|half/);
