@@ -50,7 +50,7 @@ test('a C file gets its gates and its unit tests, also after a commit on the bra
     assert.deepEqual(calls, [
         'check-enums.mjs', 'check-format . src/core/url.c', 'check-layers', 'check-links.mjs', 'check-paths', 'check-symbols build/fast', 'check-tidy src/core/url.c',
         'test-e2e tests/e2e/cors.test.mjs', 'test-unit -R ^(core_url_paths_test|core_url_test)$',
-        'without-sudo tools/build dev core_url_paths_test core_url_test', 'without-sudo tools/build fast',
+        'ts.mjs tools/check/until.ts', 'without-sudo tools/build dev core_url_paths_test core_url_test', 'without-sudo tools/build fast',
     ]);
     assert.match(stdout, /\ncheck: passed; it left out 8 of 11 test files and \d+ of \d+ lint gates\n$/);
 });
@@ -88,7 +88,7 @@ test('the real table has a row for each source, and names only what exists', asy
 test('a page builds nothing', () => {
     write(['docs/a page.md']);
     const { stdout, calls } = check();
-    assert.deepEqual(calls, ['check-figures', 'check-links.mjs', 'check-paths']);
+    assert.deepEqual(calls, ['check-figures', 'check-links.mjs', 'check-paths', 'ts.mjs tools/check/until.ts']);
     assert.match(stdout, /No test ran/);
 });
 
