@@ -8,8 +8,8 @@ enum { MESSAGES_VERSION = 1 };
 enum { MESSAGES_FRAME_MAX = 8 * 1024 * 1024, MESSAGES_BACKLOG_MAX = 64 * 1024 * 1024 };
 
 enum message_type {
-    /* worker -> control: version, bytes token, slot, applied revision; then, except in 0.1.0, the
-     * highest message type that it knows; then, since 0.2.0, its STORE_FORMAT */
+    /* worker -> control: version, bytes token, slot, applied revision; optionally the highest
+     * message type that it knows, and its STORE_FORMAT */
     MESSAGE_HELLO = 1,
     /* control -> worker: version, revision; then the missed changes, as in MESSAGE_STATE */
     MESSAGE_WELCOME,
@@ -31,8 +31,8 @@ enum message_type {
      * changed */
     MESSAGE_ENDPOINTS,
     /* control -> worker: the settings that change without a new worker. Control's PID, then
-     * proxy.redirect_https as a count and bytes for each. Earlier releases end there. Then enum
-     * path_ambiguity_option, and proxy.unix_sockets like the first list. */
+     * proxy.redirect_https as a count and bytes for each. Then enum path_ambiguity_option, and
+     * proxy.unix_sockets like the first list. */
     MESSAGE_SETTINGS,
     /* control -> worker: empty; the link has a core/geoip/geoip_snapshot.h. A worker attaches its
      * own to MESSAGE_HELLO. */

@@ -108,7 +108,6 @@ static json_t *write_certificate(const struct config_tls *t)
     return json_pack("{s:s*, s:s*}", "cert", t->cert, "key", t->key);
 }
 
-/* Uses "" if an older version wrote the JSON without a certificate. */
 static void read_certificate(struct config_tls *t, const json_t *json)
 {
     config_set_certificate(t, json_get_text(json, "cert"), json_get_text(json, "key"));
