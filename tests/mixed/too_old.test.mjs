@@ -60,7 +60,10 @@ test('a node neither starts nor joins until an older node is gone', () => withSe
     await sleep(CATCH_UP_MS + 1000);
     for (const { node } of [b, c]) assert.doesNotMatch(node.log, /ready: proxy/);
     assert.deepEqual(await voters(a), ['a']);
-    await a.put('route', { ...ROUTE, name: 'meanwhile', paths: ['/meanwhile'] });
+    await serves(a);
+    // The old node could drop a route that it cannot decode.
+    const written = await a.admin('PUT', '/api/v1/route', { ...ROUTE, name: 'meanwhile', paths: ['/meanwhile'] });
+    assert.deepEqual([written.status, written.json.code], [409, 'upgrade_required']);
 
     await oldNodeRecord(a, 'DeleteRange');
     const nodes = [a, await b.started, await c.started];
