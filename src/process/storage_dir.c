@@ -230,23 +230,30 @@ enum err_code storage_dir_find_store(const char *dir, char **path, struct err *e
     return ERR_OK;
 }
 
+enum err_code storage_dir_open_store(const struct config *c, struct store **ret, struct err *e)
+{
+    const size_t map_bytes = (size_t)c->limits.store_map_mb * 1024 * 1024;
+    char *path = NULL;
+    enum err_code rc = storage_dir_find_store(c->storage_dir, &path, e);
+    if (rc == ERR_OK)
+        rc = store_open(path, STORE_READ_ONLY, map_bytes, ret, e);
+    free(path);
+    return rc;
+}
+
 /* Only a server that applies top-level lists records the floor. */
 static bool has_format_floor(const struct config *c)
 {
     struct store *s = NULL;
     struct store_read *r = NULL;
     struct err ignored = {0};
-    char *path = NULL;
     bool has = false;
-    const size_t map_bytes = (size_t)c->limits.store_map_mb * 1024 * 1024;
-    if (storage_dir_find_store(c->storage_dir, &path, &ignored) == ERR_OK &&
-        store_open(path, STORE_READ_ONLY, map_bytes, &s, &ignored) == ERR_OK &&
+    if (storage_dir_open_store(c, &s, &ignored) == ERR_OK &&
         store_read_begin(s, &r, &ignored) == ERR_OK) {
         has = format_floor_is_in(r);
         store_read_end(r);
     }
     store_close(s);
-    free(path);
     return has;
 }
 

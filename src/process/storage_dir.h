@@ -6,6 +6,8 @@
 
 #include "config/file/config.h"
 
+struct store;
+
 struct storage_dir {
     /* Path by which the server's processes open the store; may be a view
      * (state/store/store_view.h). */
@@ -33,6 +35,10 @@ bool storage_dir_has_store(const struct config *c);
  * caller frees *path. Returns INVALID if no server is using it and the data is corrupt, because
  * LMDB would abort the process. */
 enum err_code storage_dir_find_store(const char *dir, char **path, struct err *e)
+    __attribute__((warn_unused_result));
+
+/* Finds the store that c names in that way, and opens it read-only. */
+enum err_code storage_dir_open_store(const struct config *c, struct store **ret, struct err *e)
     __attribute__((warn_unused_result));
 
 /* Returns true if the store that c names exists, and its last server would ignore the top-level

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "core/base/container.h"
+#include "core/base/file.h"
 #include "core/base/log.h"
 #include "state/store/store_dir.h"
 
@@ -35,7 +36,7 @@ enum store_marker store_marker_read(const char *dir)
 
 static const char *lists_path(const char *dir, char out[PATH_MAX])
 {
-    return snprintf(out, PATH_MAX, "%s/" STORE_MARKER_LISTS, dir) < PATH_MAX ? out : "";
+    return file_join(out, dir, STORE_MARKER_LISTS) ? out : "";
 }
 
 enum store_marker_lists store_marker_read_lists(const char *dir)

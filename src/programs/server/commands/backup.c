@@ -12,17 +12,6 @@
 #include "state/store/store_encryption.h"
 #include "state/store/store_marker.h"
 
-static enum err_code open_state(const struct config *c, struct store **ret, struct err *e)
-{
-    const size_t map = (size_t)c->limits.store_map_mb * 1024 * 1024;
-    char *path = NULL;
-    enum err_code rc = storage_dir_find_store(c->storage_dir, &path, e);
-    if (rc == ERR_OK)
-        rc = store_open(path, STORE_READ_ONLY, map, ret, e);
-    free(path);
-    return rc;
-}
-
 static enum err_code read_info(const struct config *c, const char *dir, struct backup_info *ret,
                                struct err *e)
 {
@@ -51,7 +40,7 @@ enum err_code backup_write(const struct config *c, const char *dir, struct backu
                        "the pods' shared state is in etcd: back up that or its volumes");
     if (c->storage == CONFIG_STORAGE_MEMORY)
         return err_set(e, ERR_INVALID, "storage.type is memory: there is nothing to back up");
-    enum err_code rc = open_state(c, &s, e);
+    enum err_code rc = storage_dir_open_store(c, &s, e);
     if (rc == ERR_OK)
         rc = store_damage_check_store(s, e);
     if (rc == ERR_OK && c->cluster.enabled)

@@ -98,11 +98,7 @@ static enum err_code copy_state(struct dry_run *r, struct err *e)
     if (r->config->storage == CONFIG_STORAGE_MEMORY)
         return ERR_OK;
     struct store *s = NULL;
-    char *path = NULL;
-    enum err_code rc = storage_dir_find_store(r->config->storage_dir, &path, e);
-    if (rc == ERR_OK)
-        rc = store_open(path, STORE_READ_ONLY, map_bytes(r->config), &s, e);
-    free(path);
+    enum err_code rc = storage_dir_open_store(r->config, &s, e);
     if (rc == ERR_OK)
         rc = store_copy(s, r->dir.path, e);
     store_close(s);
