@@ -36,7 +36,7 @@ struct store_write;
 /* Store format version. A program opens only stores whose format is at most its STORE_FORMAT. A
  * store's format rises above state/commit/format_floor.h only while its data needs that. A release whose resources
  * can hold something new must raise STORE_FORMAT. */
-enum { STORE_FORMAT_FIRST = 1, STORE_FORMAT = 16 };
+enum { STORE_FORMAT_FIRST = 1, STORE_FORMAT = 17 };
 
 /* The RESOURCES key of the record that names the active encryption key. */
 #define STORE_ENCRYPTION_RECORD STR("encryption\0\0key")
