@@ -1,7 +1,6 @@
 // A site's folder: repeated slashes, symlinks that leave it, and PHP source.
 import assert from 'node:assert/strict';
 import test, { after } from 'node:test';
-import { dgate } from '../lib/dgate.mjs';
 import { withGateway, withUpstream } from '../lib/gateway.mjs';
 import { Site } from '../lib/static_site.mjs';
 
@@ -45,26 +44,4 @@ test('the log names a symlink that leaves the folder, and the path that serves i
         advice = /to the site: (\S+): ([^\s"]+)/.exec(gateway.log);
     });
     await withSite({ '/s/**': folder, [advice[1]]: advice[2] }, async (get) => assert.equal(await get('/s/css/storage/d.png'), 'd'));
-});
-
-test('check warns about a folder that would send PHP source', async () => {
-    const upstream = 'localhost:8081';
-    const php = { folder: './php', upstream };
-    const scripts = '~(?i).*\\.php';
-    const sites = {
-        plain: { folder, upstream },
-        forwarded: { ...php, [scripts]: upstream },
-        closed: { ...php, [scripts]: { respond: 404 } },
-        accepted: { ...php, tags: ['accept:php_source'] },
-        beside: php,
-        mounted: { '/wiki/**': './php' },
-        index: { ...php, '/index.php': upstream },
-        posts: { ...php, [scripts]: { upstream, methods: ['POST'] } },
-        inherited: { ...php, [scripts]: { compress: true } },
-    };
-    files.write({ 'dgate.yaml': JSON.stringify({ sites: Object.fromEntries(Object.entries(sites).map(([name, site]) => [`http://${name}.localhost`, site])) }) });
-    const { status, stdout, stderr } = await dgate(files.dir, ['check']);
-    assert.equal(status, 0, stderr);
-    assert.deepEqual([...(stdout + stderr).matchAll(/(\w+)\.localhost.*PHP source of (\S+):/g)].map(([, name, path]) => name + path).sort(),
-        ['beside/config.php', 'index/config.php', 'inherited/config.php', 'mounted/wiki/config.php', 'posts/config.php']);
 });

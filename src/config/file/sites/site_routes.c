@@ -19,7 +19,6 @@
 #include "config/file/sites/site_members.h"
 #include "config/file/sites/site_modules.h"
 #include "config/file/sites/site_notes.h"
-#include "config/file/sites/site_php.h"
 #include "config/file/sites/site_rewrites.h"
 #include "config/file/sites/site_shapes.h"
 #include "config/file/sites/site_target.h"
@@ -677,7 +676,6 @@ bool site_routes_expand(struct site_output *out, const struct site_routes_site *
             add_path(&s, key, value);
     }
     add_routes(&s);
-    site_php_check(&s.tree);
     if (s.services == 0)
         report_unused(&s, b);
     if (s.tree.has_direct) {
