@@ -27,11 +27,7 @@ static struct change_caps caps_of(const struct config_limits *l)
 
 struct change_server change_setup_server(const struct config *c)
 {
-    const bool is_open = c->admin.enabled && c->admin.auth == CONFIG_AUTH_NONE;
-    return (struct change_server){
-        .open_admin_ports = {is_open ? c->admin.port : 0,
-                             is_open && c->admin.tls.enabled ? c->admin.tls.port : 0},
-        .ambiguity_options = http_setup_proxy(c).ambiguity_options};
+    return (struct change_server){.ambiguity_options = http_setup_proxy(c).ambiguity_options};
 }
 
 struct change_options change_setup_options(const struct config *c)

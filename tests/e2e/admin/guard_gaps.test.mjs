@@ -3,8 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
 import test, { after, before } from 'node:test';
 import { TestCa } from '../lib/certificates.mjs';
-import { Gateway, withGateway } from '../lib/gateway.mjs';
-import { Teams, teamsConfig } from '../lib/teams.mjs';
+import { Gateway } from '../lib/gateway.mjs';
 
 const ca = new TestCa();
 let gateway;
@@ -277,27 +276,9 @@ test('a write has ten gaps at most, and doctor has the rest', async () => {
     assert.match(warnings.at(-1), /more guard gaps/);
 });
 
-test('hosts_unrestricted, accounts_unused', async () => {
-    const { ns } = await apply({});
-    assert.ok(!(await doctor()).includes('accounts_unused'));
-    assert.deepEqual(await put('token', { name: 'viewer', roles: `${ns}:viewer,default:editor` }), []);
-    assert.deepEqual(await put('token', { name: 'global', roles: `*:editor,${ns}:admin` }), []);
-    assert.deepEqual(await doctor(ns), []);
-    for (const name of ['a', 'b']) assert.deepEqual(await put('token', { name, roles: `${ns}:editor` }), ['hosts_unrestricted']);
-    assert.deepEqual(await doctor(ns), ['hosts_unrestricted']);
-    await put('namespace', { name: ns, allowedHosts: [`*.${ns}.test`] });
-    assert.deepEqual([await put('token', { name: 'c', roles: `${ns}:editor` }), await doctor(ns)], [[], []]);
-    assert.ok((await doctor()).includes('accounts_unused'));
-});
-
-test('accounts are no gap if the admin API needs a credential', () => withGateway(teamsConfig(), async (server) => {
-    const teams = await new Teams(server).addTokens({ viewer: { '*': 'viewer' } });
-    assert.deepEqual((await teams.ok('root', 'GET', 'doctor')).data, []);
-}));
-
 test('the manual and this file have every gap', () => {
     const namesOf = (file, pattern) => [...readFileSync(file, 'utf8').matchAll(pattern)].map((match) => match[1]);
-    const all = [...Object.keys(GAPS), 'hosts_unrestricted', 'admin_api_open'].sort();
+    const all = Object.keys(GAPS).sort();
     assert.deepEqual(namesOf('src/state/change/gaps/guard_gaps.c', /^ {4}\{"(\w+)/gm).sort(), all);
-    assert.deepEqual(namesOf('docs/guides/security/guards.md', /^\| `(\w+)` \|[^|\n]*\|$/gm).sort(), ['accounts_unused', ...all].sort());
+    assert.deepEqual(namesOf('docs/guides/security/guards.md', /^\| `(\w+)` \|[^|\n]*\|$/gm).sort(), all);
 });

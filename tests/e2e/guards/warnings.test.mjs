@@ -167,18 +167,6 @@ test('a write warns about another letter case, unless the server rejects it', as
     }
 });
 
-test('admin_api_open', async () => {
-    const port = await freePort();
-    await withGateway({ workers: 1, admin: { port }, services: [{ name: 's', urls: ['http://127.0.0.1:1'] }] }, async (gateway) => {
-        const route = { name: 'r', paths: ['/gateway/**'], stripPath: true, service: 's' };
-        assert.equal(await warningsOf(gateway, 'route', route), '');
-        assert.match(await warningsOf(gateway, 'service', { name: 's', urls: [`http://localhost:${port}`] }), /GET \/gateway\/api\/v1\/route reaches the admin API/);
-        assert.match((await findings(gateway))[0].message, /admin_api_open/);
-        assert.equal(await warningsOf(gateway, 'route', { name: 'r', paths: ['/readyz'], service: 's' }), '');
-        assert.equal(await warningsOf(gateway, 'route', { ...route, policies: { access: { allow: ['10.0.0.0/8'] } } }), '');
-    });
-});
-
 test("no client sets a site's identity headers through another path", () => withUpstream(echo, (app) => withUpstream(echo, (other) => withGateway({
     namespaces: [{ name: 'default', policies: { headers: { response: { set: { 'X-Frame-Options': 'DENY' } } } } }],
     collections: [{ name: 'keys', visibility: 'private' }],

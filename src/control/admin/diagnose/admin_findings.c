@@ -12,7 +12,6 @@
 #include "control/admin/diagnose/endpoint_probe.h"
 #include "control/admin/diagnose/finding_causes.h"
 #include "control/admin/diagnose/findings.h"
-#include "control/admin/diagnose/gap_checks.h"
 #include "control/admin/diagnose/job_checks.h"
 #include "control/admin/diagnose/node_gather.h"
 #include "control/admin/diagnose/source_objects.h"
@@ -207,7 +206,6 @@ static bool check_configuration(struct admin_request *rq, const json_t *args, st
     json_decref(certificates);
     findings_extend(f, json_object_get(rq->local_result, "configuration"));
     check_takeovers(o, args, f);
-    gap_checks_accounts(read, args, !rq->admin->has_auth, f);
     if (node_gather_covers(args, STR(""))) {
         check_depth("proxy", o->has_proxy_depth, f);
         check_depth("admin", o->auth.x_forwarded_for_depth > 0, f);

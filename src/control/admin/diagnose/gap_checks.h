@@ -6,15 +6,8 @@
 #include "control/admin/diagnose/findings.h"
 #include "state/change/gaps/gap_scope.h"
 
-struct store_read;
-
 /* The scope has all routes of ns. Returns the names of those with a gap, as a new set. */
 json_t *gap_checks_namespace(struct gap_scope *scope, const struct model_resource *ns,
                              struct findings *f) __attribute__((warn_unused_result));
-
-/* Checks the namespaces that args cover (node_gather.h) and in which accounts have roles. If the
- * admin API needs no credential, it also reports that the accounts have no effect. */
-void gap_checks_accounts(struct store_read *read, const json_t *args, bool is_admin_api_open,
-                         struct findings *f);
 
 #endif

@@ -17,7 +17,6 @@ struct gap_check {
 
     const json_t *policies; /* of the route or the namespace itself */
     const struct model_service *service;
-    const struct model_namespace *team;
 
     const char *gap; /* the one that is sought */
     char field[64];

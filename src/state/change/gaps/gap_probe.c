@@ -286,18 +286,6 @@ bool gap_probe_rewritten(struct gap_probe *p)
     return end(&s, found);
 }
 
-bool gap_probe_reaches(struct gap_probe *p, struct str path)
-{
-    const struct model_route *route = gap_probe_other(p);
-    struct search s;
-    p->guarded = p->other;
-    if (!begin(&s, p, true) || !gap_target_shared(p->scope, route, route, s.targets))
-        return end(&s, false);
-    s.side = 1;
-    s.sample.request.method = str_of(s.methods[0]);
-    return end(&s, reaches(&s, path));
-}
-
 /* --- the guarded route does not match --- */
 
 static bool is_same(const struct path_pattern *a, const struct path_pattern *b)

@@ -36,9 +36,6 @@ bool gap_probe_taken(struct gap_probe *p);
 /* Finds a request that the other sends to an upstream path or file of the guarded route. */
 bool gap_probe_rewritten(struct gap_probe *p);
 
-/* Finds a request that the other sends to that path of its upstream. guarded is not used. */
-bool gap_probe_reaches(struct gap_probe *p, struct str path);
-
 /* Sets other to the route that gets one path of the guarded route, with that method and without its
  * conditions. */
 bool gap_probe_fallback(struct gap_probe *p, size_t path, const char *method,

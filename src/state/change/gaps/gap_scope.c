@@ -120,18 +120,6 @@ json_t *gap_scope_endpoints(struct gap_scope *s, const char *ns, const char *ser
     return s->recent[0].endpoints;
 }
 
-bool gap_scope_is_admin_api(struct gap_scope *s, const char *ns, const char *service)
-{
-    for (size_t i = 0; i < ARRAY_LEN(s->server.open_admin_ports); i++) {
-        char key[SERVICE_URL_ENDPOINT_SIZE];
-        (void)snprintf(key, sizeof(key), "localhost:%d", (int)s->server.open_admin_ports[i]);
-        if (s->server.open_admin_ports[i] > 0 &&
-            json_object_get(gap_scope_endpoints(s, ns, service), key) != NULL)
-            return true;
-    }
-    return false;
-}
-
 /* Finds an assignment such as request.service = "b". Libraries assign to this.service. */
 static bool assigns_service(const char *js)
 {

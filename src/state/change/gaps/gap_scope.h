@@ -86,9 +86,6 @@ json_t *gap_scope_endpoints(struct gap_scope *s, const char *ns, const char *ser
 /* The same for a service of any namespace. */
 json_t *gap_scope_service_endpoints(struct gap_scope *s, const struct model_ref *service);
 
-/* Returns true if the service has an endpoint in open_admin_ports. */
-bool gap_scope_is_admin_api(struct gap_scope *s, const char *ns, const char *service);
-
 /* Returns these bits for a module that is not built in. */
 enum gap_scope_module {
     GAP_SCOPE_MODIFIER = 1,

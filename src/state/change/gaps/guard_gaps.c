@@ -9,7 +9,6 @@
 #include "config/model/modules/guard_modules.h"
 #include "config/model/modules/namespace_modules.h"
 #include "config/model/policies/restrictions.h"
-#include "config/model/roles.h"
 #include "config/model/routes/backends.h"
 #include "config/model/services/service_upstream.h"
 #include "core/base/container.h"
@@ -251,28 +250,6 @@ static bool certificate_not_required(struct gap_check *c)
 
 /* --- what an upstream gets --- */
 
-static void find_admin_api(void *user, enum model_kind kind, const char *name, const char *path)
-{
-    struct gap_check *c = user;
-    (void)kind;
-    if (gap_scope_is_admin_api(c->scope, c->route->ns, name))
-        (void)snprintf(c->field, sizeof(c->field), "%s", path);
-}
-
-static bool admin_api_open(struct gap_check *c)
-{
-    c->field[0] = '\0';
-    backends_each_service(c->route, find_admin_api, c);
-    if (c->field[0] == '\0' || !admits_anyone(c))
-        return false;
-    struct gap_probe p = {.scope = c->scope, .other = c->index, .request = "a connection"};
-    return (c->route->paths.n == 0 || gap_probe_reaches(&p, STR("/api/v1/route"))) &&
-           gap_check_found(c, "service",
-                           "%s reaches the admin API, so anyone is an admin; set "
-                           "admin.auth_method, or add auth or access here",
-                           p.request);
-}
-
 static bool chooses_service(const struct gap_check *c)
 {
     struct model_route *all = namespace_modules_merge(c->scope->ns, c->route, true);
@@ -436,17 +413,9 @@ static bool tls_unused(struct gap_check *c)
                "has no effect, and the upstream gets plain text; use the scheme https or tls");
 }
 
-static bool hosts_unrestricted(struct gap_check *c)
-{
-    return c->team->allowed_hosts.n == 0 &&
-           gap_check_found(
-               c, "allowedHosts",
-               "is not set, so the namespace's editors can claim any host that no domain serves");
-}
-
 /* --- the table --- */
 
-enum subject { OF_ROUTE = 1, OF_NAMESPACE = 2, OF_SERVICE = 4, OF_TEAM = 8 };
+enum subject { OF_ROUTE = 1, OF_NAMESPACE = 2, OF_SERVICE = 4 };
 
 /* A check's inputs besides its resource. One that reads NEIGHBORS looks at their inputs itself. */
 enum {
@@ -477,7 +446,6 @@ static const struct gap {
     {"split_skips_backend", split_skips_backend, OF_ROUTE, NAMESPACE},
     {"quota_not_booked", quota_not_booked, OF_ROUTE, NAMESPACE},
     {"llm_without_price", llm_without_price, OF_ROUTE, NAMESPACE},
-    {"admin_api_open", admin_api_open, OF_ROUTE, DOMAINS | GAP_SCOPE_SERVICE},
     {"mtls_bypass", mtls_bypass, OF_ROUTE, DOMAINS},
     {"certificate_not_required", certificate_not_required, OF_ROUTE, DOMAINS},
     {"llm_open", llm_open, OF_ROUTE, DOMAINS},
@@ -485,7 +453,6 @@ static const struct gap {
     {"public_issuer", public_issuer, OF_ROUTE | OF_NAMESPACE, 0},
     {"quota_without_default", quota_without_default, OF_ROUTE | OF_NAMESPACE, NAMESPACE},
     {"tls_unused", tls_unused, OF_SERVICE, 0},
-    {"hosts_unrestricted", hosts_unrestricted, OF_TEAM, 0},
 };
 
 struct run {
@@ -590,16 +557,4 @@ void guard_gaps_check_resource(const struct model_resource *r, guard_gaps_fn fn,
         (void)run(&(struct gap_check){.service = &r->service},
                   (struct run){OF_SERVICE, GAP_SCOPE_ALL, &r->service.tags, f}, fn, user);
     }
-}
-
-void guard_gaps_check_team(const struct model_namespace *ns, const json_t *roles, guard_gaps_fn fn,
-                           void *user)
-{
-    const struct guard_gaps_finding f = {
-        .subject = {.kind = MODEL_NAMESPACE, .name = str_of(ns->name)}};
-    /* "default" serves the unclaimed hosts anyway, and an editor of all namespaces is no team. */
-    if (strcmp(ns->name, "default") != 0 && roles_in(roles, str_of(ns->name)) >= ROLES_EDITOR &&
-        roles_everywhere(roles) < ROLES_EDITOR)
-        (void)run(&(struct gap_check){.team = ns},
-                  (struct run){OF_TEAM, GAP_SCOPE_ALL, &ns->tags, f}, fn, user);
 }

@@ -26,8 +26,4 @@ void guard_gaps_check_spellings(struct gap_scope *s, guard_gaps_fn fn, void *use
 /* Checks a namespace or a service. Other kinds have no gaps of their own. */
 void guard_gaps_check_resource(const struct model_resource *r, guard_gaps_fn fn, void *user);
 
-/* Checks a namespace in which an account has these roles. */
-void guard_gaps_check_team(const struct model_namespace *ns, const json_t *roles, guard_gaps_fn fn,
-                           void *user);
-
 #endif

@@ -305,15 +305,10 @@ static void read_claims(struct check *c)
 /* Returns true for a service whose endpoints can open a gap in its routes. */
 static bool is_sensitive_service(struct check *c, const struct change_part *part)
 {
-    if (!change_part_is(part, CHANGE_PUT, MODEL_SERVICE))
-        return false;
-    const struct model_service *service = &part->resource->service;
-    if (gap_scope_is_admin_api(&c->scope, service->ns, service->name))
-        return true;
-    if (part->before == NULL)
+    if (!change_part_is(part, CHANGE_PUT, MODEL_SERVICE) || part->before == NULL)
         return false;
     read_claims(c);
-    return gap_claims_are_foreign(&c->scope, service);
+    return gap_claims_are_foreign(&c->scope, &part->resource->service);
 }
 
 /* A write with no guard near it reads no stored route. */
@@ -422,33 +417,10 @@ static void check_group(struct check *c, const struct group *g)
 
 /* --- other resources --- */
 
-static void check_teams(struct check *c, json_t *roles)
-{
-    json_each_member (name, role, roles) {
-        const struct change_part *part = NULL;
-        struct str value = {0};
-        struct err e;
-        const struct model_ref ref = {.kind = MODEL_NAMESPACE, .name = str_of(name)};
-        if (!roles_allow(c->request->roles, &ref, ROLES_READ) ||
-            !change_view_get(c->request->view, &ref, &part, &value))
-            continue;
-        struct model_resource *stored =
-            part == NULL ? model_decode_stored(MODEL_NAMESPACE, store_value_json(value), &e) : NULL;
-        const struct model_resource *ns = part != NULL ? part->resource : stored;
-        if (ns != NULL)
-            guard_gaps_check_team(&ns->namespace, roles, on_gap, c);
-        model_destroy(stored);
-    }
-}
-
 static void check_resource(struct check *c, const struct change_part *part)
 {
-    const struct model_resource *r = part->resource;
     c->path = part->path;
-    if (model_kind_is_account(r->kind))
-        check_teams(c, r->kind == MODEL_USER ? r->user.roles : r->token.roles);
-    else
-        guard_gaps_check_resource(r, on_gap, c);
+    guard_gaps_check_resource(part->resource, on_gap, c);
 }
 
 static struct str namespace_of(const struct change_part *part)
