@@ -46,7 +46,8 @@ static const struct expression EXPRESSIONS[] = {
      "decode(p).exp < Date.now() / 1000) throw new Error('no'); })(...(('Bearer ' + "
      "token).slice(7).split('.') as [string, string, string]))"},
     {"verifyJwt(), HS256", TOKEN,
-     "c.verifyJwt(('Bearer ' + token).slice(7), 'a secret', { algorithms: ['HS256'] }).payload"},
+     "c.verifyJwt(('Bearer ' + token).slice(7), 'a secret', { algorithms: ['HS256'], "
+     "strict: false }).payload"},
     {"new URL().searchParams.get()", "",
      "new URL('http://a.example/b?c=' + i).searchParams.get('c')"},
     {"crypto.getRandomValues(16 bytes)", "const b = new Uint8Array(16);",

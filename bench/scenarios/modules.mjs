@@ -10,7 +10,7 @@ const base64url = (data) => Buffer.from(data).toString('base64url');
 
 function token() {
     const text = `${base64url('{"alg":"HS256","typ":"JWT"}')}.${base64url('{"sub":"bench","exp":4102444800}')}`;
-    return `${text}.${createHmac('sha256', 'a secret of the benchmark').update(text).digest('base64url')}`;
+    return `${text}.${createHmac('sha256', 'a secret of the benchmark, long enough for HS256').update(text).digest('base64url')}`;
 }
 
 // side: [name, which program, path]; the last is what the others are compared with. targets: by the side that dgate is

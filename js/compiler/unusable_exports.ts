@@ -6,7 +6,7 @@ import ts from "typescript";
 import { FOREIGN_HANDLER, GUARDS } from "../shared/guards";
 import { isBundle } from "./bundled";
 import { similarHandler } from "./handlers";
-import { ignoredResult } from "./ignored_results";
+import { missingResult } from "./missing_result";
 import { FUNCTIONS } from "./names";
 
 interface Member {
@@ -18,6 +18,7 @@ interface Member {
 export interface ExportFacts {
     unusable?: string; // why an export that looks like a handler cannot run
     doubtful?: string; // the same, if its author may have meant it so
+    withoutResult?: string; // where it would fail as a guard, because it returns nothing
     guardExports?: string[]; // the exports that may hold a guard; "default" is one of them
 }
 
@@ -268,17 +269,20 @@ class ExportScanner {
         return undefined;
     }
 
-    #ignoredResult(members: Member[]): string | undefined {
-        const modifier = [...this.#named, ...members].find((m) => m.name === "requestModifier")?.value;
-        const literal = isFunction(modifier) ? ignoredResult(modifier) : undefined;
-        return literal && this.#at(literal, `returns ${literal.getText()} from requestModifier, which does not reject the request: return a Response, or nothing`);
+    withoutResult(): string | undefined {
+        const functionOf = (callee: ts.Expression): ts.FunctionLikeDeclaration | undefined => [this.#valueOf(callee)].find(isFunction);
+        for (const { name, value } of [...this.#named, ...this.#mainMembers()]) {
+            const end = /^(requestModifier|requestHandler|fetch)$/.test(name) && isFunction(value) ? missingResult(value, functionOf) : undefined;
+            if (end !== undefined) return this.#at(end, `can end ${name} without a result, which gives 403 in a guard: return true to admit, or false to reject`);
+        }
+        return undefined;
     }
 
     doubt(exports: readonly string[]): string | undefined {
         if (this.#replaced !== undefined) return this.#at(this.#replaced.value, `loses ${this.#replaced.name} when it assigns module.exports`);
         const members = this.#mainMembers();
         const hasGuard = [...this.#named, ...members].some(isGuard) || exports.some((name) => name === "*" || GUARDS.includes(name));
-        return (hasGuard ? undefined : this.#inPlaceOfGuard(members)) ?? this.#unusedApplication() ?? this.#ignoredResult(members);
+        return (hasGuard ? undefined : this.#inPlaceOfGuard(members)) ?? this.#unusedApplication();
     }
 
     guards(exports: readonly string[]): string[] {
@@ -303,7 +307,8 @@ export function scanExports(file: ts.SourceFile, exports: readonly string[], use
     const scanner = new ExportScanner(file);
     const unusable = scanner.unusable(exports)?.replaceAll("\0", "");
     const doubtful = unusable === undefined ? scanner.doubt(exports)?.replaceAll("\0", "") : undefined;
+    const withoutResult = scanner.withoutResult();
     const guardExports = scanner.guards(exports);
     if (usesMiddleware && exports.includes("default") && !guardExports.includes("default")) guardExports.push("default");
-    return { ...(unusable !== undefined && { unusable }), ...(doubtful !== undefined && { doubtful }), ...(guardExports.length > 0 && { guardExports }) };
+    return { ...(unusable !== undefined && { unusable }), ...(doubtful !== undefined && { doubtful }), ...(withoutResult !== undefined && { withoutResult }), ...(guardExports.length > 0 && { guardExports }) };
 }

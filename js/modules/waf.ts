@@ -128,16 +128,16 @@ function inspect(ctx: Context<Options>): Promise<Objection> | Objection {
     return { verdict: "body_too_large", reason: `the body has ${body.byteLength} bytes, and maxBodyBytes is ${options.maxBodyBytes}` };
 }
 
-export async function requestModifier(ctx: Context<Options>): Promise<Rejection | void> {
+export async function requestModifier(ctx: Context<Options>): Promise<Rejection | true> {
     const { mode, failOpen } = ctx.options;
     const route = ctx.route().name; // ctx throws once the client has left
     if (mode === "block") ctx.request().removeTrailers(); // the WAF does not get them
     const objection = await inspect(ctx);
     verdicts.inc({ route, mode, verdict: objection?.verdict ?? "admitted" });
-    if (objection === undefined) return;
+    if (objection === undefined) return true;
     const { verdict, reason } = objection;
     const [status, message] = REJECTIONS[verdict];
     const passes = mode === "report" || (failOpen && status === 503);
     if (passes || status === 503) console.warn(`waf_${verdict}${passes ? " (not enforced)" : ""}: ${reason}`);
-    if (!passes) return ctx.reject(status, `waf_${verdict}`, message, verdict === "overloaded" ? { "Retry-After": "1" } : undefined);
+    return passes || ctx.reject(status, `waf_${verdict}`, message, verdict === "overloaded" ? { "Retry-After": "1" } : undefined);
 }

@@ -6,7 +6,7 @@ type Headers = Record<string, string>;
 
 // Returns a function that posts a webhook, and gives "ok" or the error code.
 function sender(options: object): (body: string | Uint8Array, headers: Headers) => Promise<string> {
-    const hook = route({ module: webhook, options: { secret: "key", ...options } }, { upstream: "ok" });
+    const hook = route([], { guard: { module: webhook, options: { secret: "key", ...options } }, upstream: "ok" });
     return async (body, headers) => {
         const response = await hook.post("/", body, { headers });
         return response.status === 200 ? response.text() : `${response.status} ${(response.json() as { code: string }).code}`;

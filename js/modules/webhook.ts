@@ -102,7 +102,7 @@ function isRecent(time: string, toleranceSeconds: number): boolean {
     return /^\d+$/.test(time) && Math.abs(Math.floor(Date.now() / 1000) - Number(time)) <= toleranceSeconds;
 }
 
-export function requestModifier(ctx: Context<Options>): Rejection | void {
+export function requestModifier(ctx: Context<Options>): Rejection | true {
     const { options } = ctx;
     const request = ctx.request();
     const claim = FORMATS[options.format]((name) => request.headers.get(name), options);
@@ -112,4 +112,5 @@ export function requestModifier(ctx: Context<Options>): Rejection | void {
         return ctx.reject(401, "webhook_signature_invalid", "the webhook's signature is invalid");
     if (claim.time !== undefined && !isRecent(claim.time, options.toleranceSeconds ?? TOLERANCE_SECONDS))
         return ctx.reject(401, "webhook_expired", "the webhook's timestamp is too far from the current time");
+    return true;
 }

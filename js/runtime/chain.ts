@@ -9,7 +9,7 @@ import { FETCH_URL, FUNCTIONS, Kind, type AnyFunction, type Handler } from "./ex
 import { logLine } from "./console";
 import { describeUncaught } from "./error_report";
 import { describe, GatewayError, typeOf } from "./errors";
-import { denialOf, deny, errorStatus, GUARD_HANDLER } from "./guard";
+import { GUARD_HANDLER } from "./guard";
 import { host, Level, Outcome } from "./host";
 import { runPolicyHandler } from "./policy_handlers";
 import type { RouteModules } from "./route_modules";
@@ -18,6 +18,7 @@ import { RejectionError } from "./reject";
 import { runDnsProvider, runScheduled } from "./scheduled";
 import { ScriptContext } from "./script_context";
 import { Upstream } from "./upstream";
+import { applyStatus, applyVerdict, Verdict, type Source } from "./verdict";
 import { runEvent } from "./watch_events";
 import { isRequest } from "./web/request";
 import { isFalseResponse, isResponse } from "./web/response";
@@ -38,10 +39,9 @@ export interface Called {
 }
 
 // A function and the module that it is of.
-export interface Link {
+export interface Link extends Source {
     readonly module: number;
     readonly call: Handler;
-    readonly isGuard: boolean;
     readonly isProgram: boolean;
     readonly mustRespond: boolean; // a promise that it returns must resolve to a Response
 }
@@ -58,6 +58,15 @@ function followed(value: unknown, after: (value: unknown) => unknown): unknown {
 
 function optionalUrl(f: Handler): Handler {
     return (ctx, error) => followed(f(ctx, error), orService);
+}
+
+// Stands for a guard's undefined, which the chain would take for "continue".
+const NO_RESULT = Symbol("no result");
+
+const orNoResult = (value: unknown): unknown => (value === undefined ? NO_RESULT : value);
+
+function needingResult(f: Handler): Handler {
+    return (ctx, error) => followed(f(ctx, error), orNoResult);
 }
 
 // A function of a script as one of the chain. Scripts read bodies without waiting: a stream is collected before.
@@ -94,6 +103,7 @@ function handlerOf(called: Called, name: string, kind: Kind): Handler | undefine
     // Called as a function, so that its "this" is undefined.
     const plain: Handler = (ctx, error) => f(ctx, error);
     const handler = called.isScript ? scriptHandler(called, f, kind) : plain;
+    if (called.isGuard && kind === Kind.RequestModifier) return needingResult(handler);
     return kind === Kind.ResponseModifier ? finishingReads(endingWithoutBody(handler)) : handler;
 }
 
@@ -107,8 +117,9 @@ export function makeChains(called: readonly Called[], lastModifierOf: (stage: nu
     return FUNCTIONS.map((name, kind) => {
         const found: Link[] = [];
         for (const e of called) {
+            const verdict = e.isGuard ? Verdict.Guard : e.isScript ? Verdict.Script : Verdict.Module;
             const add = (call: Handler | undefined, isProgram = false): void => {
-                if (call !== undefined) found.push({ module: e.module, call, isGuard: e.isGuard, isProgram, mustRespond: isProgram && kind === Kind.RequestHandler });
+                if (call !== undefined) found.push({ module: e.module, call, verdict, isProgram, mustRespond: isProgram && kind === Kind.RequestHandler });
             };
             add(handlerOf(e, name, kind));
             if (e.isGuard && kind === Kind.RequestModifier) add(handlerOf(e, GUARD_HANDLER, kind));
@@ -247,7 +258,7 @@ class Call {
                 this.wait(first);
                 return;
             }
-            while (!isOver(this.kind, this.ctx) && this.next < this.chain.length) {
+            while (!endsAfter(this.kind, this.ctx) && this.next < this.chain.length) {
                 const link = this.chain[this.next++] as Link;
                 handOver(this.kind, this.ctx, link);
                 const { call } = link; // this is not for modules
@@ -277,8 +288,10 @@ function conclude(kind: Kind, ctx: Context, value: unknown): Promise<unknown> | 
     return Context.commit(ctx);
 }
 
-function isOver(kind: Kind, ctx: Context): boolean {
-    return (kind === Kind.ResponseModifier ? Context.hasRejected(ctx) : Context.hasResponded(ctx)) || Context.isRetrying(ctx);
+// After each function. Returns true if the chain ends there.
+function endsAfter(kind: Kind, ctx: Context): boolean {
+    if ((kind === Kind.ResponseModifier ? Context.hasRejected(ctx) : Context.hasResponded(ctx)) || Context.isRetrying(ctx)) return true;
+    return kind === Kind.RequestModifier && applyStatus(ctx);
 }
 
 const FALSE_RESPONSE =
@@ -287,39 +300,16 @@ const FALSE_RESPONSE =
 // The check that the returned function makes would never run.
 const UNCALLED_FACTORY = "the handler returned a function, which is never called: if it is a factory, export its result, as in export const requestModifier = guard()";
 
-const warned = new WeakSet<Link>();
-
-function warnOfIgnored(link: Link, what: string): void {
-    if (warned.has(link)) return;
-    warned.add(link);
-    logLine(Level.Warn, "", `requestModifier returned ${what}, which does not reject the request: return a Response`);
-}
-
-// Other frameworks reject a request with these results. Outside a guard, a bare false or number may be accidental, as in a && b().
-function applyDenial(ctx: Context, value: unknown, link: Link): void {
-    if (typeof value === "object" && value !== null) {
-        const result = value as { status?: unknown; statusCode?: unknown };
-        const status = errorStatus(result.status) ?? errorStatus(result.statusCode);
-        if (status !== undefined) deny(ctx, status);
-        else if (value instanceof Error) throw value;
-        else if (typeof (result.status ?? result.statusCode) === "number") warnOfIgnored(link, "an object with a status");
-        return;
-    }
-    const status = denialOf(value);
-    if (status === undefined) return;
-    if (link.isGuard) deny(ctx, status);
-    else warnOfIgnored(link, String(value));
-}
-
 // What a function returned: a Response is the answer, or takes the place of the upstream's; a Request is what is forwarded.
 // Gives what is still to be waited for.
 function apply(kind: Kind, ctx: Context, value: unknown, link: Link): Promise<void> | undefined {
-    if (kind === Kind.FetchUpstream || value === Context.ownResponse(ctx) || Context.isRetrying(ctx)) return undefined;
-    if (kind === Kind.RequestModifier && isRequest(value)) return Context.forward(ctx, value);
-    if (!isResponse(value)) {
-        if (isFalseResponse(value)) throw new GatewayError(FALSE_RESPONSE);
+    if (kind === Kind.FetchUpstream || Context.isRetrying(ctx)) return undefined;
+    const isOurs = typeof value !== "object" || value === Context.ownResponse(ctx); // needs no class of the Fetch API
+    if (kind === Kind.RequestModifier && !isOurs && isRequest(value)) return Context.forward(ctx, value);
+    if (isOurs || !isResponse(value)) {
+        if (!isOurs && isFalseResponse(value)) throw new GatewayError(FALSE_RESPONSE);
         if (typeof value === "function") throw new GatewayError(UNCALLED_FACTORY);
-        if (kind === Kind.RequestModifier && !Context.hasResponded(ctx)) applyDenial(ctx, value, link);
+        if (kind === Kind.RequestModifier) applyVerdict(ctx, value === NO_RESULT ? undefined : value, link);
         return undefined;
     }
     if (kind === Kind.ResponseModifier) Context.replaceUpstream(ctx, value);
@@ -396,7 +386,7 @@ export function run(
                 waiting.wait(more);
                 return park(waiting);
             }
-            if (isOver(kind, ctx)) break;
+            if (endsAfter(kind, ctx)) break;
         }
         const written = conclude(kind, ctx, value);
         if (written !== undefined) {

@@ -119,6 +119,11 @@ export class Context {
         return ctx.#answered !== false || (ctx.#response !== undefined && ctx.#response.headersSent);
     }
 
+    // The status of ctx.response(), which a module may have set without responding.
+    static unsentStatus(ctx: Context): number {
+        return ctx.#response?.statusCode ?? 200;
+    }
+
     static hasRejected(ctx: Context): boolean {
         return ctx.#answered === "rejected";
     }
@@ -300,8 +305,8 @@ export class Context {
         return rejection;
     }
 
-    setLogField(name: unknown, value: unknown): boolean {
-        return setLogField(this.#handle, name, value);
+    setLogField(name: unknown, value: unknown): true | undefined {
+        return setLogField(this.#handle, name, value) || undefined; // a requestModifier that returned false would reject
     }
 
     request(): Request {

@@ -1,9 +1,8 @@
 // verifyJwt() of dgate/crypto: JSON Web Tokens (RFC 7519) that are signed (RFC 7515, RFC 7518 section 3, RFC 8037).
 
 import { requireBytes } from "./body";
-import { logLine } from "./console";
 import { GatewayError } from "./errors";
-import { Curve, Encoding, HashAlgorithm, hashForm, host, KeyKind, Level, Scheme, type Bytes } from "./host";
+import { Curve, Encoding, HashAlgorithm, hashForm, host, KeyKind, Scheme, type Bytes } from "./host";
 import { canVerify, CryptoKey, keyOf } from "./web/subtle/crypto_key";
 import { publicKeyOfJwk } from "./web/subtle/jwk";
 
@@ -170,19 +169,6 @@ function findKey(given: unknown, alg: string): Key {
     return jwkKey(given as Json, alg);
 }
 
-// --- what is told, and refused with "strict" ---
-
-const told = new Set<string>();
-
-// Logs it once for each module.
-function tolerate(module: string, isStrict: boolean, reason: JwtReason, text: string): void {
-    if (isStrict) throw new JwtError(reason, text);
-    const id = `${module}\n${text}`;
-    if (told.has(id)) return;
-    told.add(id);
-    logLine(Level.Warn, module, `verifyJwt(): ${text}; "strict: true" rejects this`);
-}
-
 const HASH_BYTES: Record<string, number> = { HS256: 32, HS384: 48, HS512: 64 };
 
 // RFC 7518 section 3.2
@@ -340,7 +326,7 @@ function payloadOfSet(jwks: readonly Json[], c: Checked): { k: Key; value: unkno
     throw first;
 }
 
-export function verifyJwt(module: string, token: unknown, key: unknown, given: unknown): { header: Json; payload: Json } {
+export function verifyJwt(token: unknown, key: unknown, given: unknown): { header: Json; payload: Json } {
     const options = optionsOf(given);
     const tolerance = toleranceOf(options);
     const parts = split(token);
@@ -353,18 +339,18 @@ export function verifyJwt(module: string, token: unknown, key: unknown, given: u
     if (header.crit !== undefined) throw new JwtError("malformed", 'the token has unsupported critical extensions ("crit")');
     const name = alg as string;
     const checked = { algorithm: found, name, text, parts };
-    const isStrict = options.strict === true;
+    const isStrict = options.strict !== false;
     const set = typeof key === "object" && key !== null ? (key as Json).keys : undefined;
     let k: Key;
     let value: unknown;
     if (Array.isArray(set)) ({ k, value } = payloadOfSet(fromSet(set, header, name), checked));
     else value = payloadOf((k = findKey(key, name)), checked);
-    if ("secret" in k && isShort(k.secret, name))
-        tolerate(module, isStrict, "key", `the secret is shorter than ${HASH_BYTES[name]} bytes, which ${name} needs (RFC 7518 section 3.2)`);
+    if (isStrict && "secret" in k && isShort(k.secret, name))
+        throw new JwtError("key", `the secret is shorter than ${HASH_BYTES[name]} bytes, which ${name} needs (RFC 7518 section 3.2)`);
     const payload = requireObject(value, "payload");
     checkTimes(payload, tolerance);
     checkClaims(payload, options);
-    if (payload.aud !== undefined && options.audience === undefined)
-        tolerate(module, isStrict, "claim", 'the token has an audience ("aud"), but options.audience is not set');
+    if (isStrict && payload.aud !== undefined && options.audience === undefined)
+        throw new JwtError("claim", 'the token has an audience ("aud"), but options.audience is not set');
     return { header, payload };
 }

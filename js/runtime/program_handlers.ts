@@ -19,12 +19,13 @@ import { Kind, type AnyFunction, type Handler } from "./exports";
 import { fetchHook, type ToService } from "./fetch_hook";
 import { fetchRoute } from "./fetch_route";
 import { hasOriginOf } from "./forward";
-import { denialOf, deny, GUARD_HANDLER } from "./guard";
+import { GUARD_HANDLER } from "./guard";
 import { host, Level, Num } from "./host";
 import { ServiceCall } from "./service_call";
 import { requestOf } from "./received";
 import { isLate, snapshotRequest } from "./request_end";
 import type { Upstream } from "./upstream";
+import { applyVerdict, Verdict, type Source } from "./verdict";
 import { hasBody, peekContent } from "./web/body";
 import { ReceivedBody } from "./web/received_body";
 import { isRequest, type Request } from "./web/request";
@@ -138,17 +139,17 @@ function passBack(from: ServiceCall, response: unknown): unknown {
 }
 
 // A guard that has not passed the request on may return a verdict in place of a Response.
-function applyVerdict(context: Context, value: unknown): Response | undefined {
-    const status = denialOf(value);
-    if (status !== undefined) deny(context, status);
-    return status !== undefined || value === true ? undefined : requireResponse(value);
+function applyResult(context: Context, value: unknown, source: Source): Response | Promise<void> | undefined {
+    if (isResponse(value)) return value;
+    return isRequest(value) ? Context.forward(context, value) : void applyVerdict(context, value, source);
 }
 
 function inRequestPhase({ name: module, options, isGuard }: Loaded, fetch: AnyFunction, placement: Placement): [kind: Kind, handler: Handler][] {
+    const source: Source = { verdict: Verdict.Guard };
     const begin = (context: Context, handle: number, serviceCall: ServiceCall): unknown => {
         const ctx = new ExecutionContext(handle, module, options, serviceCall);
         const onValue = (value: unknown) => {
-            if (isGuard && !serviceCall.isForwarded) return applyVerdict(context, value);
+            if (isGuard && !serviceCall.isForwarded) return applyResult(context, value, source);
             return serviceCall.isProxied && serviceCall.isForwarded && value === undefined ? undefined : requireResponse(value);
         };
         const onError = (error: unknown) => {

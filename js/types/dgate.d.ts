@@ -789,10 +789,10 @@ interface DGateContext<Options = Record<string, any>> {
      */
     retry(): boolean;
     /**
-     * Adds custom_NAME to the request's line in the access log. Returns false if that log is off.
+     * Adds custom_NAME to the request's line in the access log. Returns true if that log is on.
      * requestFinished can set fields if an earlier handler has set one.
      */
-    setLogField(name: string, value: string | number): boolean;
+    setLogField(name: string, value: string | number): true | undefined;
     /**
      * Ends the request with an error in the gateway's format. status is 400 to 599. code, such as
      * "token_inactive", appears in logs and metrics. It does not throw, so return its result.
@@ -980,6 +980,8 @@ declare module "dgate" {
     export type Outcome = DGateOutcome;
     /** The result of ctx.reject(). */
     export type Rejection = DGateRejection;
+    /** What a guard's function returns. Only true and a Request admit; a number is an error status. */
+    export type GuardResult = boolean | number | Request | Response | Rejection;
     /** The context of authenticate, which the policy auth.module selects. */
     export type AuthenticateContext<Options = Record<string, any>> = DGateAuthenticateContext<Options>;
     /** The caller that authenticate returns. */
@@ -1433,7 +1435,7 @@ declare module "dgate/crypto" {
         audience?: string | readonly string[];
         /** The allowed clock skew for "exp" and "nbf", in seconds. */
         clockTolerance?: number;
-        /** Rejects secrets shorter than the hash, and tokens with "aud" if audience is not set. */
+        /** false accepts secrets shorter than the hash, and tokens with "aud" if audience is not set. */
         strict?: boolean;
     }
     /** The error that verifyJwt() throws. */

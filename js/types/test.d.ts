@@ -208,6 +208,8 @@ declare module "dgate/test" {
         moduleApi?: "auto" | "dgate1" | "dgate2";
         /** The modules' background field: their timers outlive a request. The default is false. */
         background?: boolean;
+        /** Modules that run first, as guards: they admit only by returning true, a Request or next(). */
+        guard?: ModuleEntry | object | string | readonly (ModuleEntry | object | string)[];
         /** The routes that ctx.fetchRoute() reaches besides this one. The first match wins. */
         routes?: readonly Route[];
         /** Gives the route a service with this fake upstream. */

@@ -2,7 +2,7 @@
 import type { Context } from "dgate";
 import { createHmac } from "dgate/crypto";
 
-const SECRET = "a secret of the benchmark";
+const SECRET = "a secret of the benchmark, long enough for HS256";
 
 const decode = (text: string) => JSON.parse(atob(text.replace(/-/g, "+").replace(/_/g, "/")));
 

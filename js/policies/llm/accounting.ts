@@ -56,7 +56,7 @@ export function beginCall(ctx: Context, request: DGateRequest, given: Members, p
         hasOutput: false,
         hasFailed: false,
     };
-    hasAccessLog &&= ctx.setLogField("model", target.labels.model);
+    hasAccessLog &&= ctx.setLogField("model", target.labels.model) === true;
     ctx.set(CALL, call);
     return reserve(ctx, call, { input, cached: 0, cacheWrite: 0, cacheWrite1h: 0, output });
 }

@@ -168,7 +168,7 @@ const crypto: Record<string, unknown> = {
 
 const jwt = once(() => require("../jwt") as typeof import("../jwt"));
 
-export function makeCrypto(module: string): Record<string, unknown> {
-    const verifyJwt = (token?: unknown, key?: unknown, options?: unknown) => jwt().verifyJwt(module, token, key, options);
+export function makeCrypto(): Record<string, unknown> {
+    const verifyJwt = (token?: unknown, key?: unknown, options?: unknown) => jwt().verifyJwt(token, key, options);
     return { ...crypto, verifyJwt };
 }

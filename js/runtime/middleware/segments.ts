@@ -5,6 +5,7 @@ import { makeChains, type Called, type Link } from "../chain";
 import { FETCH_URL, Kind, REQUEST_FINISHED, type AnyFunction, type Handler } from "../exports";
 import { Finishers } from "../finished";
 import type { Loaded } from "../program_handlers";
+import { Verdict } from "../verdict";
 import { MiddlewareCall } from "./call";
 
 export interface Segment {
@@ -44,7 +45,7 @@ function partOf(e: Entry, isOwn: boolean, isLast: boolean): Called {
 }
 
 function addMiddleware(chains: Link[][], e: Entry): void {
-    const link = (call: Handler): Link => ({ module: e.module, call, isGuard: e.isGuard, isProgram: false, mustRespond: false });
+    const link = (call: Handler): Link => ({ module: e.module, call, verdict: Verdict.Module, isProgram: false, mustRespond: false });
     chains[Kind.RequestModifier]?.push(link((ctx) => MiddlewareCall.begin(ctx, e)));
     chains[Kind.ResponseModifier]?.push(link(MiddlewareCall.resume));
 }

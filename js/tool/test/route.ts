@@ -34,6 +34,7 @@ export interface RouteOptions {
     moduleApi?: string;
     background?: boolean;
     routes?: Route[];
+    guard?: unknown;
     upstream?: Answers | Fake;
     service?: { urls?: string[]; [field: string]: unknown };
     services?: Record<string, object>;
@@ -328,6 +329,7 @@ export class Route extends Client {
     readonly upstream: Fake | undefined;
     readonly #modules: string[];
     readonly #options: (object | null)[];
+    readonly #guards: number; // the first of #modules
     readonly #targets: Route[];
     readonly #api: string;
     readonly #background: boolean;
@@ -339,8 +341,9 @@ export class Route extends Client {
 
     constructor(modules: unknown, options: RouteOptions) {
         super();
-        const { path, moduleApi = "auto", background, routes = [], upstream: answers, service, services, ...fields } = options;
-        const entries: unknown[] = Array.isArray(modules) ? modules : [modules];
+        const { path, moduleApi = "auto", background, routes = [], guard = [], upstream: answers, service, services, ...fields } = options;
+        const entries: unknown[] = [guard, modules].flat();
+        this.#guards = [guard].flat().length;
         this.#modules = entries.map((entry) => moduleName(isEntry(entry) ? entry.module : entry));
         this.#options = entries.map(optionsOf);
         if (!Array.isArray(routes) || !routes.every((r) => r instanceof Route)) throw new TypeError("routes must be a list of results of route()");
@@ -366,6 +369,7 @@ export class Route extends Client {
             op: "route",
             modules: this.#modules,
             options: this.#options,
+            guards: this.#guards,
             targets,
             api: this.#api,
             background: this.#background,

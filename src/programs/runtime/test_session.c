@@ -114,11 +114,13 @@ static bool load_modules(struct test_session *s, const json_t *names, struct sou
     return true;
 }
 
-/* Checks the options of the modules that the test names, and adds them to the route's fields. */
+/* Checks the options of the modules that the test names, and adds them to the route's fields, with
+ * the guards among those modules. */
 static bool add_options(struct test_session *s, const json_t *args, struct model_problems *problems)
 {
     json_t *all = json_object();
     json_t *none = json_object();
+    json_t *guards = json_array();
     size_t i = 0;
     const json_t *entry = NULL;
     json_array_foreach(json_object_get(args, "options"), i, entry)
@@ -131,6 +133,8 @@ static bool add_options(struct test_session *s, const json_t *args, struct model
             continue;
         if (options != NULL)
             json_put_shared(all, file->name, options);
+        if ((json_int_t)i < json_get_int(args, "guards"))
+            json_push(guards, json_pack("{s:s, s:O*}", "name", file->name, "options", options));
         const struct memory_schema *schemas = &s->harness.state.schema;
         if (!memory_schema_check_options(schemas, json_object_get(entry, "optionsSchema"),
                                          file->name, options, &e) ||
@@ -141,6 +145,9 @@ static bool add_options(struct test_session *s, const json_t *args, struct model
     json_decref(none);
     if (json_object_size(all) > 0)
         json_put_shared(json_object_get(args, "route"), "moduleOptions", all);
+    if (json_array_size(guards) > 0)
+        json_put_shared(json_object_get(args, "route"), "guards", guards);
+    json_decref(guards);
     json_decref(all);
     return problems->n == 0;
 }

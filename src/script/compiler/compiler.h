@@ -13,7 +13,7 @@
  *              "readsRequestBody": bool, "readsResponseBody": bool}
  *   and, if they apply, "watchesEvents": true, "errorFormats": [...], "dynamicImports": [the
  *   targets of import(); "*" for a computed one], "importedNames" and "exportedNames"
- *   (js/compiler/linkage.ts), and "guardExports", "unusable" and "doubtful"
+ *   (js/compiler/linkage.ts), and "guardExports", "withoutResult", "unusable" and "doubtful"
  *   (js/compiler/unusable_exports.ts). The trial load may add the last two as well.
  * A source with WebAssembly files (config/model/modules/module_wasm.h) gives "wasm": {name: encoded
  * file}, and their decoded size as "wasmBytes". They are not among the imports.

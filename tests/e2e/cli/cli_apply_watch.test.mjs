@@ -61,7 +61,7 @@ const watch = (from, to, { duration = UNTIL_BAD, clients = CLIENTS, meanwhile, f
 }));
 
 const module = (source) => [{ name: 'm', payloadRaw: source }];
-const GUARD = 'export const requestModifier = (ctx) => { if (ctx.request().headers.get("X-Bad")) return new Response("", { status: 403 }); };';
+const GUARD = 'export const requestModifier = (ctx) => { if (ctx.request().headers.get("X-Bad")) return new Response("", { status: 403 }); return true; };';
 const declared = (header) => ({ modules: module(GUARD.replace('403', '404').replace('X-Bad', header)), route: { guards: ['m'] } });
 const library = (header) => ({
     modules: [

@@ -12,7 +12,7 @@ import { SERVER, temporaryDirectory, withGateway, withUpstream } from '../lib/ga
 const dir = temporaryDirectory();
 after(() => rmSync(dir, { recursive: true }));
 mkdirSync(join(dir, 'www/private'), { recursive: true });
-for (const name of ['a', 'b']) writeFileSync(join(dir, `${name}.ts`), `export const requestModifier = (ctx) => ctx.request().headers.has("X-${name}") ? undefined : 401;`);
+for (const name of ['a', 'b']) writeFileSync(join(dir, `${name}.ts`), `export const requestModifier = (ctx) => ctx.request().headers.has("X-${name}") ? true : 401;`);
 
 const OFFICE = '10.0.0.0/8';
 const fileOf = (site) => ({ sites: { 'http://app.test': { upstream: 'localhost:3000', ...site } } });

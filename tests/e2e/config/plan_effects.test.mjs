@@ -58,7 +58,7 @@ test('each kind of lost guard is reported', async (t) => {
     };
     const more = { collections: [{ name: 'keys', visibility: 'private' }], proxy: { geoip_file: 'none.mmdb' } };
     const file = (i) => site(Object.fromEntries(Object.entries(versions).map(([name, pair]) => [`/${name}/**`, pair[i]])), more);
-    const dir = folder(t, { 'rare.js': 'export const requestModifier = (ctx) => { if (ctx.query().get("evil")) return 403; };' });
+    const dir = folder(t, { 'rare.js': 'export const requestModifier = (ctx) => { if (ctx.query().get("evil")) return 403; return true; };' });
     const { changes } = await effectsOf(dir, file(0), file(1));
     const lost = changes.filter((change) => change.lostGuard).map((change) => change.request.url.split('/')[3].toLowerCase());
     assert.deepEqual([...new Set(lost)].sort(), Object.keys(versions).sort());
@@ -68,11 +68,11 @@ test('each kind of lost guard is reported', async (t) => {
 });
 
 test('--fail-on guard fails for a change of a guard that no request shows', async (t) => {
-    const guard = 'import { key } from "./rules"; export const requestModifier = (ctx) => { if (ctx.query().get("k") !== key) throw new Error("no"); };';
+    const guard = 'import { key } from "./rules"; export const requestModifier = (ctx) => { if (ctx.query().get("k") !== key) throw new Error("no"); return true; };';
     const withKey = (key) => site({ modules: ['guard', 'rules'] }, {
         modules: [{ name: 'guard', payloadRaw: guard }, { name: 'rules', payloadRaw: `export const key = "${key}";` }],
     });
-    const withRole = (role) => site({ guard: { name: 'g', options: { role } } }, { modules: [{ name: 'g', payloadRaw: 'export const requestModifier = () => {};' }] });
+    const withRole = (role) => site({ guard: { name: 'g', options: { role } } }, { modules: [{ name: 'g', payloadRaw: 'export const requestModifier = () => true;' }] });
     const behind = (range) => site(ACCESS, { proxy: { trusted_proxies: [range] } });
     const withCaller = (name) => site({ auth: { module: { name: 'who' } } }, { modules: [{ name: 'who', payloadRaw: `export const authenticate = (ctx) => ctx.query().get("${name}") ? { name: "x" } : undefined;` }] });
     const rare = (settings) => site({ '~/(?=.*7q)[a-z0-9]{9}': settings });
@@ -128,7 +128,7 @@ test('--requests takes URLs and access logs', async (t) => {
         '10.0.0.1 - John Doe [22/Nov/2026:06:03:43 +0000] "GET /rare/404 HTTP/1.1" 200 2 "-" "curl"',
     ];
     const dir = folder(t, {
-        'rare.js': 'export const requestModifier = (ctx) => { const [, a, b] = ctx.request().path.split("/"); if (a === "rare") return Number(b); };',
+        'rare.js': 'export const requestModifier = (ctx) => { const [, a, b] = ctx.request().path.split("/"); if (a === "rare") return Number(b); return true; };',
         'requests.log': lines.join('\n'),
         'log.gz': '\x1f\0',
         'bad.log': '/a\nnot a request',

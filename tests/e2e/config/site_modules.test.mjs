@@ -6,7 +6,7 @@ import { until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { npmProject, writeFiles } from '../lib/npm_project.mjs';
 
 const FILES = {
-    'request.js': 'export function requestModifier(ctx) { ctx.request().headers.set("X-User", "shop"); }',
+    'request.js': 'export function requestModifier(ctx) { ctx.request().headers.set("X-User", "shop"); return true; }',
     'response.js': 'export async function responseModifier(ctx) { ctx.upstream().writeJson({ ...(await ctx.upstream().readJson()), seen: true }); }',
     'choose.js': 'export function requestModifier(ctx) { ctx.request().service = "other"; }',
     'url.js': 'export const fetchUpstream = (ctx) => ctx.request().headers.get("X-To");',

@@ -12,7 +12,7 @@ const SOURCES = {
         ctx.request().headers.set("X-Forwarded-User", "ada");
     }`,
     later: 'export const requestModifier = (ctx) => void ctx.request().headers.set("X-Later", [ctx.caller()?.name, ctx.get("user")].join());',
-    members: 'export const requestModifier = (ctx) => (ctx.caller() ? undefined : new Response("members only", { status: 403 }));',
+    members: 'export const requestModifier = (ctx) => (ctx.caller() ? true : new Response("members only", { status: 403 }));',
     ban: 'export const requestModifier = (ctx) => (ctx.caller() ? new Response("banned", { status: 403 }) : undefined);',
     banning: 'export default { fetch: (request, env, ctx) => (ctx.caller() ? new Response("banned", { status: 403 }) : fetch(request)) };',
     sign: 'export const upstreamModifier = (ctx, request) => request.headers.set("X-Signed", "yes");',

@@ -9,7 +9,7 @@ import { logIn, mockProvider, signToken } from '../lib/mock_provider.mjs';
 
 const PASS = { 'X-Pass': 'yes' };
 const MODULES = {
-    modifier: 'export function requestModifier(ctx) { if (ctx.request().headers.get("X-Pass") !== "yes") return new Response("no", { status: 401 }); }',
+    modifier: 'export function requestModifier(ctx) { if (ctx.request().headers.get("X-Pass") !== "yes") return new Response("no", { status: 401 }); return true; }',
     program: 'export default { fetch: (r) => r.headers.get("X-Pass") === "yes" ? fetch(r) : new Response("no", { status: 401 }) };',
     login: 'export const authenticate = (ctx) => ctx.request().headers.has("Authorization") ? { id: "ada", issuer: "test" } : null;',
     handler: 'export const requestHandler = () => new Response("private");',

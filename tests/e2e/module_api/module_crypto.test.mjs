@@ -189,7 +189,8 @@ test('public keys', async () => {
 });
 
 const b64 = (value) => Buffer.from(typeof value === 'string' ? value : JSON.stringify(value)).toString('base64url');
-const hs = (header, payload, secret = 'a secret', hash = 'sha256') => {
+const LONG = 'a secret'.padEnd(64, '.');
+const hs = (header, payload, secret = LONG, hash = 'sha256') => {
     const text = `${b64(header)}.${b64(payload)}`;
     return `${text}.${createHmac(hash, secret).update(text).digest('base64url')}`;
 };
@@ -217,8 +218,8 @@ test('verifyJwt', async () => {
             { kty: 'EC', crv: 'P-256', x: 'f83OJ3D2xF1Bg8vub9tLe1gHMzV76e8Tus9uPHvRVEU', y: 'x_FEzRu9m36HLN_tue659LNpXW6pCyStikYjKIWI5a0' }, { algorithms: ['ES256'] }), 'expired'],
         [why('eyJhbGciOiJSUzI1NiJ9.eyJpc3MiOiJqb2UiLA0KICJleHAiOjEzMDA4MTkzODAsDQogImh0dHA6Ly9leGFtcGxlLmNvbS9pc19yb290Ijp0cnVlfQ.cC4hiUPoj9Eetdgtv3hF80EGrhuB__dzERat0XF9g2VtQgr9PJbu3XOiZj5RZmh7AAuHIm4Bh-0Qc_lF5YKt_O8W2Fp5jujGbds9uJdbF9CUAr7t1dnZcAcQjbKBYNX4BAynRFdiuB--f_nZLgrnbyTyWzO75vRK5h6xBArLIARNPvkSjtQBMHlb1L07Qe7K0GarZRmB_eSN9383LcOLn6_dO--xi12jzDwusC-eOkHWEsqtFZESc6BfI7noOPqvhJ1phCnvWh6IeYI2w9QOYEUipUTI8np6LbgGY9Fs98rqVt5AXLIhWkWywlVmtVrBp0igcN_IoypGlUPQGe77Rw',
             { kty: 'RSA', n: 'ofgWCuLjybRlzo0tZWJjNiuSfb4p4fAkd_wWJcyQoTbji9k0l8W26mPddxHmfHQp-Vaw-4qPCJrcS2mJPMEzP1Pt0Bm4d4QlL-yRT-SFd2lZS-pCgNMsD1W_YpRPEwOWvG6b32690r2jZ47soMZo9wGzjb_7OMg0LOL-bSf63kpaSHSXndS5z5rexMdbBYUsLA9e-KXBdQOS-UTo7WTBEMa2R2CapHg665xsmtdVMTBQY4uDZlxvb3qCo5ZwKh9kG4LT6_I5IhlJH7aGhyxXFvUK-DWNmoudF8NAco9_h9iaGNj8q2ethFkMLs91kzk2PAcDTW9gb54h4FRWyuXpoQ', e: 'AQAB' }, { algorithms: ['RS256'] }), 'expired'],
-        [t(token, 'a secret', HS), 'me'], [`verifyJwt("${token}", utf8("a secret"), { algorithms: ["HS256"] }).header.typ`, 'JWT'],
-        [t(hs({ alg: 'HS384' }, { sub: 'x' }, 's', 'sha384'), 's', { algorithms: ['HS384', 'HS256'] }), 'x'], [t(hs({ alg: 'HS512' }, { sub: 'x' }, 's', 'sha512'), 's', { algorithms: ['HS512'] }), 'x'],
+        [t(token, LONG, HS), 'me'], [`verifyJwt("${token}", utf8("${LONG}"), { algorithms: ["HS256"] }).header.typ`, 'JWT'],
+        [t(hs({ alg: 'HS384' }, { sub: 'x' }, LONG, 'sha384'), LONG, { algorithms: ['HS384', 'HS256'] }), 'x'], [t(hs({ alg: 'HS512' }, { sub: 'x' }, LONG, 'sha512'), LONG, { algorithms: ['HS512'] }), 'x'],
         ...[['RS256', 'sha256'], ['RS384', 'sha384'], ['RS512', 'sha512']].map(([alg, hash]) => [t(signed(alg, rsa, hash), jwk(rsa), { algorithms: [alg] }), alg]),
         ...[['PS256', 'sha256', 32], ['PS384', 'sha384', 48], ['PS512', 'sha512', 64]].map(([alg, hash, salt]) => [t(signed(alg, rsa, hash, pss(salt)), pem(rsa), { algorithms: [alg] }), alg]),
         ...[['ES256', 'sha256', 'P-256'], ['ES384', 'sha384', 'P-384'], ['ES512', 'sha512', 'P-521']].map(([alg, hash, curve]) => [t(signed(alg, curves[curve], hash, p1363), pem(curves[curve]), { algorithms: [alg] }), alg]),
@@ -227,32 +228,32 @@ test('verifyJwt', async () => {
         [why(signed('RS256', rsa, 'sha256', {}, { kid: 'three' }), set, { algorithms: ['RS256'] }), 'key'],
         [`(async () => { const k = await crypto.subtle.importKey("jwk", ${JSON.stringify(jwk(rsa))}, { name: "RSASSA-PKCS1-v1_5", hash: "SHA-256" }, false, ["verify"]); return verifyJwt("${rs}", k, { algorithms: ["RS256"] }).payload.sub; })()`, 'RS256'],
         // The algorithm
-        [why(hs({ alg: 'HS384' }, {}, 'a secret', 'sha384'), 'a secret', HS), 'algorithm'], [why(`${b64({ alg: 'none' })}.${p}.`, 'a secret', HS), 'algorithm'], [why(`${b64({ alg: 'None' })}.${p}.${s}`, 'a secret', HS), 'algorithm'],
-        [why(`${b64({})}.${p}.${s}`, 'a secret', HS), 'algorithm'], [why(`${b64({ alg: ['HS256'] })}.${p}.${s}`, 'a secret', HS), 'algorithm'], [why(token, 'a secret', { algorithms: ['none'] }), 'TypeError'],
-        [why(token, 'a secret', { algorithms: [] }), 'TypeError'], [why(token, 'a secret', {}), 'TypeError'], [why(token, 'a secret'), 'TypeError'], [why(`${b64({ alg: 'toString' })}.${p}.${s}`, 'a secret', HS), 'algorithm'],
+        [why(hs({ alg: 'HS384' }, {}, LONG, 'sha384'), LONG, HS), 'algorithm'], [why(`${b64({ alg: 'none' })}.${p}.`, LONG, HS), 'algorithm'], [why(`${b64({ alg: 'None' })}.${p}.${s}`, LONG, HS), 'algorithm'],
+        [why(`${b64({})}.${p}.${s}`, LONG, HS), 'algorithm'], [why(`${b64({ alg: ['HS256'] })}.${p}.${s}`, LONG, HS), 'algorithm'], [why(token, LONG, { algorithms: ['none'] }), 'TypeError'],
+        [why(token, LONG, { algorithms: [] }), 'TypeError'], [why(token, LONG, {}), 'TypeError'], [why(token, LONG), 'TypeError'], [why(`${b64({ alg: 'toString' })}.${p}.${s}`, LONG, HS), 'algorithm'],
         // A public key is no secret, and the other way round
         [why(hs({ alg: 'HS256' }, {}, pem(rsa)), pem(rsa), { algorithms: ['HS256', 'RS256'] }), 'key'], [`(() => { try { return verifyJwt("${hs({ alg: 'HS256' }, {}, pem(rsa))}", utf8(${JSON.stringify(pem(rsa))}), { algorithms: ["HS256"] }); } catch (e) { return e.reason; } })()`, 'key'],
-        [why(rs, 'a secret', { algorithms: ['RS256'] }), 'key'], [why(rs, jwk(curves['P-256']), { algorithms: ['RS256'] }), 'key'], [why(signed('ES256', curves['P-256'], 'sha256', p1363), jwk(curves['P-384']), { algorithms: ['ES256'] }), 'key'],
+        [why(rs, LONG, { algorithms: ['RS256'] }), 'key'], [why(rs, jwk(curves['P-256']), { algorithms: ['RS256'] }), 'key'], [why(signed('ES256', curves['P-256'], 'sha256', p1363), jwk(curves['P-384']), { algorithms: ['ES256'] }), 'key'],
         [why(signed('RS256', weak, 'sha256'), jwk(weak), { algorithms: ['RS256'] }), 'key'], [why(rs, { ...jwk(rsa), alg: 'RS512' }, { algorithms: ['RS256'] }), 'key'], [why(rs, { ...jwk(rsa), use: 'enc' }, { algorithms: ['RS256'] }), 'key'],
         [why(rs, '-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----', { algorithms: ['RS256'] }), 'key'], [why(token, '', HS), 'key'], [why(token, null, HS), 'TypeError'], [why(rs, { kty: 'RSA', n: '*', e: 'AQAB' }, { algorithms: ['RS256'] }), 'key'],
         // The signature
-        [why(`${h}.${p}.${s.slice(0, -1)}`, 'a secret', HS), 'signature'], [why(`${h}.${p}.`, 'a secret', HS), 'signature'], [why(`${h}.${p}.${s}=`, 'a secret', HS), 'signature'], [why(`${h}.${p}.${s} `, 'a secret', HS), 'signature'],
-        [why(token, 'another', HS), 'signature'], [why(`${h}.${b64({ sub: 'you' })}.${s}`, 'a secret', HS), 'signature'], [why(`${rs.slice(0, -4)}AAAA`, jwk(rsa), { algorithms: ['RS256'] }), 'signature'], [why(rs.replace(/[^.]*$/, ''), jwk(rsa), { algorithms: ['RS256'] }), 'signature'],
+        [why(`${h}.${p}.${s.slice(0, -1)}`, LONG, HS), 'signature'], [why(`${h}.${p}.`, LONG, HS), 'signature'], [why(`${h}.${p}.${s}=`, LONG, HS), 'signature'], [why(`${h}.${p}.${s} `, LONG, HS), 'signature'],
+        [why(token, 'another', HS), 'signature'], [why(`${h}.${b64({ sub: 'you' })}.${s}`, LONG, HS), 'signature'], [why(`${rs.slice(0, -4)}AAAA`, jwk(rsa), { algorithms: ['RS256'] }), 'signature'], [why(rs.replace(/[^.]*$/, ''), jwk(rsa), { algorithms: ['RS256'] }), 'signature'],
         [why(signed('ES256', curves['P-256'], 'sha256'), jwk(curves['P-256']), { algorithms: ['ES256'] }), 'signature'],
         // Unused bits of the last character: another text of the same signature
-        [why(token.slice(0, -1) + ({ A: 'B', Q: 'R', g: 'h', w: 'x' }[token.at(-1)] ?? 'B'), 'a secret', HS), 'signature'],
+        [why(token.slice(0, -1) + ({ A: 'B', Q: 'R', g: 'h', w: 'x' }[token.at(-1)] ?? 'B'), LONG, HS), 'signature'],
         // The text
-        ...['', 'a', 'a.b', 'a.b.c.d', `${h}.${p}.${s}.`, '..'].map((text) => [why(text, 'a secret', HS), 'malformed']), [why(5, 'a secret', HS), 'malformed'], [why(null, 'a secret', HS), 'malformed'],
-        [why(hs('[]', {}), 'a secret', HS), 'malformed'], [why(hs('{"alg":"HS256"', {}), 'a secret', HS), 'malformed'], [why(hs({ alg: 'HS256' }, '"x"'), 'a secret', HS), 'malformed'], [why(hs({ alg: 'HS256' }, 'x'), 'a secret', HS), 'malformed'],
-        [why(hs({ alg: 'HS256', crit: ['b64'], b64: false }, {}), 'a secret', HS), 'malformed'],
+        ...['', 'a', 'a.b', 'a.b.c.d', `${h}.${p}.${s}.`, '..'].map((text) => [why(text, LONG, HS), 'malformed']), [why(5, LONG, HS), 'malformed'], [why(null, LONG, HS), 'malformed'],
+        [why(hs('[]', {}), LONG, HS), 'malformed'], [why(hs('{"alg":"HS256"', {}), LONG, HS), 'malformed'], [why(hs({ alg: 'HS256' }, '"x"'), LONG, HS), 'malformed'], [why(hs({ alg: 'HS256' }, 'x'), LONG, HS), 'malformed'],
+        [why(hs({ alg: 'HS256', crit: ['b64'], b64: false }, {}), LONG, HS), 'malformed'],
         // The claims
-        [why(hs({ alg: 'HS256' }, { sub: 'x', exp: now + 600, nbf: now - 600 }), 'a secret', HS), 'x'], [why(hs({ alg: 'HS256' }, { exp: now - 10 }), 'a secret', HS), 'expired'], [why(hs({ alg: 'HS256' }, { nbf: now + 600 }), 'a secret', HS), 'not yet valid'],
-        [why(hs({ alg: 'HS256' }, { sub: 'x', exp: now - 10, nbf: now + 10 }), 'a secret', { ...HS, clockTolerance: 600 }), 'x'], [why(hs({ alg: 'HS256' }, { exp: 'tomorrow' }), 'a secret', HS), 'claim'], [why(hs({ alg: 'HS256' }, { exp: null }), 'a secret', HS), 'claim'],
-        [why(token, 'a secret', { ...HS, clockTolerance: -1 }), 'TypeError'], [why(hs({ alg: 'HS256' }, { iss: 'a', sub: 'x' }), 'a secret', { ...HS, issuer: ['b', 'a'] }), 'x'], [why(token, 'a secret', { ...HS, issuer: 'a' }), 'claim'],
-        [why(hs({ alg: 'HS256' }, { aud: ['a', 'b'], sub: 'x' }), 'a secret', { ...HS, audience: 'b' }), 'x'], [why(hs({ alg: 'HS256' }, { aud: 'a' }), 'a secret', { ...HS, audience: ['b'] }), 'claim'], [why(token, 'a secret', { ...HS, audience: 'a' }), 'claim'],
+        [why(hs({ alg: 'HS256' }, { sub: 'x', exp: now + 600, nbf: now - 600 }), LONG, HS), 'x'], [why(hs({ alg: 'HS256' }, { exp: now - 10 }), LONG, HS), 'expired'], [why(hs({ alg: 'HS256' }, { nbf: now + 600 }), LONG, HS), 'not yet valid'],
+        [why(hs({ alg: 'HS256' }, { sub: 'x', exp: now - 10, nbf: now + 10 }), LONG, { ...HS, clockTolerance: 600 }), 'x'], [why(hs({ alg: 'HS256' }, { exp: 'tomorrow' }), LONG, HS), 'claim'], [why(hs({ alg: 'HS256' }, { exp: null }), LONG, HS), 'claim'],
+        [why(token, LONG, { ...HS, clockTolerance: -1 }), 'TypeError'], [why(hs({ alg: 'HS256' }, { iss: 'a', sub: 'x' }), LONG, { ...HS, issuer: ['b', 'a'] }), 'x'], [why(token, LONG, { ...HS, issuer: 'a' }), 'claim'],
+        [why(hs({ alg: 'HS256' }, { aud: ['a', 'b'], sub: 'x' }), LONG, { ...HS, audience: 'b' }), 'x'], [why(hs({ alg: 'HS256' }, { aud: 'a' }), LONG, { ...HS, audience: ['b'] }), 'claim'], [why(token, LONG, { ...HS, audience: 'a' }), 'claim'],
         [`(() => { try { verifyJwt("${token}", "no", { algorithms: ["HS256"] }); } catch (e) { return [e.name, e.message, e instanceof Error]; } })()`, "JwtError,the token's signature is invalid,true"],
         // The header is shared between tokens, so it cannot be changed.
-        [`(() => { const { header } = verifyJwt("${token}", "a secret", { algorithms: ["HS256"] }); try { header.alg = "none"; } catch (e) { return [e.name, verifyJwt("${token}", "a secret", { algorithms: ["HS256"] }).header.alg]; } })()`, 'TypeError,HS256'],
+        [`(() => { const { header } = verifyJwt("${token}", "${LONG}", { algorithms: ["HS256"] }); try { header.alg = "none"; } catch (e) { return [e.name, verifyJwt("${token}", "${LONG}", { algorithms: ["HS256"] }).header.alg]; } })()`, 'TypeError,HS256'],
     ].map(([text, result]) => [text, result, OURS]);
     await checkExpressions(gateway, 'jwt', rows, { imports: 'import { verifyJwt } from "dgate/crypto";', head: HEAD });
 });

@@ -69,21 +69,18 @@ test('without a kid, all matching keys are tried', async () => {
     assert.equal((await send(tokenOf('ES256', pairs[1].privateKey, { n: 2 }, { kid: '1' }), { keys: named }, ES)).reason, 'signature');
 });
 
-test('short secrets and unexpected audiences warn once per module, and are rejected with strict', async () => {
+test('short secrets and unexpected audiences are rejected, unless strict is false', async () => {
     const HS = { algorithms: ['HS256'] };
-    const count = (text) => gateway.log.split(text).length - 1;
     const short = tokenOf('HS256', 'short', { n: 1 });
     const long = 'a secret of thirty-two characters';
     const meant = tokenOf('HS256', long, { aud: 'me' });
-    for (const module of ['first', 'second', 'first', 'second']) {
-        assert.equal((await send(short, 'short', HS, module)).payload.n, 1);
-        assert.equal((await send(meant, long, HS, module)).payload.aud, 'me');
+    for (const strict of [undefined, null, true]) {
+        assert.equal((await send(short, 'short', { ...HS, strict })).reason, 'key');
+        assert.equal((await send(meant, long, { ...HS, strict })).reason, 'claim');
+        assert.equal((await send(meant, long, { ...HS, strict, audience: 'me' })).payload.aud, 'me');
     }
-    assert.equal(count('the secret is shorter than 32 bytes'), 2);
-    assert.equal(count('options.audience is not set'), 2);
-    assert.equal((await send(short, 'short', { ...HS, strict: true })).reason, 'key');
-    assert.equal((await send(meant, long, { ...HS, strict: true })).reason, 'claim');
-    assert.equal((await send(meant, long, { ...HS, strict: true, audience: 'me' })).payload.aud, 'me');
+    assert.equal((await send(short, 'short', { ...HS, strict: false })).payload.n, 1);
+    assert.equal((await send(meant, long, { ...HS, strict: false })).payload.aud, 'me');
 });
 
 // Runs in the module: signs with imported keys, generates keys, and returns both.

@@ -220,19 +220,16 @@ test('what only a worker finds reaches the log and doctor, until it is corrected
     assert.equal((await gateway.proxy(`/${getter.name}`)).status, 200);
 });
 
-test('a requestModifier that returns false or a number admits, with a warning', async () => {
-    for (const [handler, what, isLiteral] of [
-        ['() => false', 'false', true],
-        ['() => ({ statusCode: 302 })', 'an object with a status', false],
-        ['async (ctx) => { if (ctx.request().method === "GET") return 401; }', '401', true],
-        ['(ctx) => ctx.request().headers.has("X-Key") ? undefined : 403', '403', true],
-        ['(ctx) => ctx.request().method === "POST" && ctx.request().headers.set("X-Write", "1")', 'false', false],
-        ['() => { return [1].some(() => { return false; }); }', 'false', false],
+test('a requestModifier that returns a falsy value rejects, and logs the fix', async () => {
+    for (const [handler, status, line] of [
+        ['(ctx) => ctx.request().method === "POST" && ctx.request().headers.set("X-Write", "1")', 403, 'false, so the request gets 403: return true or nothing'],
+        ['async () => null', 403, 'null, so the request gets 403'],
+        ['() => ({ statusCode: 302 })', 200, 'an object with a status, which does not reject the request'],
     ]) {
         const { name, written } = await deploy(`export const requestModifier = ${handler};`);
-        assertWarning(written, isLiteral ? new RegExp(`returns ${what} from requestModifier`) : undefined);
-        assert.equal((await gateway.proxy(`/${name}`)).status, 200);
-        await gateway.logged(new RegExp(`requestModifier returned ${what}, which does not reject the request.* name=${name}`));
+        assertWarning(written, undefined);
+        assert.equal((await gateway.proxy(`/${name}`)).status, status);
+        await gateway.logged(new RegExp(`requestModifier returned ${line}.* name=${name}`));
     }
 });
 

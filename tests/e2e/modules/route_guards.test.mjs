@@ -13,7 +13,7 @@ import { connect } from '../lib/websockets.mjs';
 const program = (body) => `export default { async fetch(request, env, ctx) { ${body} } };`;
 const GUARDS = {
     modifier: 'export const NAME = "X-Pass"; export const requestModifier = (ctx) => ctx.request().headers.has(ctx.options?.header ?? NAME);',
-    handler: 'export async function requestHandler(ctx) { if (!ctx.request().headers.has("X-Pass")) return 403; }',
+    handler: 'export async function requestHandler(ctx) { if (!ctx.request().headers.has("X-Pass")) return 403; return true; }',
     middleware: program('return request.headers.has("X-Pass") && fetch(request);'),
     verdict: program('return request.headers.has("X-Pass") || 403;'),
 };
@@ -107,7 +107,7 @@ test('a fixed response counts for limits, and preflights and the HTTPS redirect 
 
 test('a held response survives a change of its route, and its guard sees no forged identity', async () => {
     const held = [];
-    await gateway.module('who', 'export function requestHandler(ctx) { ctx.response().headers.set("X-Who", ctx.request().headers.get("Remote-User") + ctx.request().readBody().byteLength); }');
+    await gateway.module('who', 'export function requestHandler(ctx) { ctx.response().headers.set("X-Who", ctx.request().headers.get("Remote-User") + ctx.request().readBody().byteLength); return true; }');
     await withUpstream((req, res) => held.push(res), async (url) => {
         for (const [guards, who] of [[true, undefined], [['who'], 'ann3']]) {
             const path = await route({ guards, modules: ['early'], policies: { respond: { text: 'old' }, auth: { forward: { url, responseHeaders: ['Remote-User'] } } } });
@@ -132,15 +132,78 @@ test("a guard always runs, between the namespace's modules and the route's", asy
     assert.deepEqual(await statuses(await route({ guards: ['handler'], skipModules: ['handler'], service: 'up' })), [403, 200]);
 
     for (const name of 'ac') await gateway.module(name, program(`const next = new Request(request); next.headers.append("X-Order", "${name}"); return fetch(next);`));
-    for (const name of 'bd') await gateway.module(name, `export function requestHandler(ctx) { const { headers } = ctx.request(); headers.set("X-Order", headers.get("X-Order") + ", ${name}"); }`);
+    for (const name of 'bd') await gateway.module(name, `export function requestHandler(ctx) { const { headers } = ctx.request(); headers.set("X-Order", headers.get("X-Order") + ", ${name}"); return true; }`);
     await gateway.module('e', 'export const requestModifier = (ctx) => new Response(ctx.request().headers.get("X-Order"));');
     await gateway.put('namespace', { name: 'default', modules: ['a'] });
     for (const service of ['', 'up']) assert.equal((await gateway.proxy(await route({ guards: [...'bcd'], modules: ['e'], service }))).text, 'a, b, c, d');
     for (const guard of Object.keys(GUARDS)) assert.deepEqual(await statuses(await route({ guards: [guard], service: 'up' })), [403, 200], guard);
 });
 
+// The code of a function, its status under guard, and under module.
+const RESULTS = [
+    ['return true', 200, 200],
+    ['return new Request("http://" + ctx.request().host + "/other")', 200, 200],
+    ['', 403, 200],
+    ...['false', 'null', '""', '0', 'NaN'].map((value) => [`return ${value}`, 403, 403]),
+    ['return 401', 401, 401],
+    ['return { status: 429 }', 429, 429],
+    ['ctx.response().status(401)', 401, 401],
+    ['return ctx.response().status(402)', 402, 402],
+    ['ctx.response().statusCode = 404; return false', 404, 404],
+    ['ctx.response().status(401); return true', 401, 401],
+    ['ctx.response().status(202).end()', 202, 202],
+    ...['"yes"', '1', '200', '{ admin: true }', '["a"]', 'ctx.response()'].map((value) => [`return ${value}`, 500, 200]),
+    // None of our actions gives a value that rejects.
+    ...['ctx.setLogField("a", 1)', 'ctx.set("a", 0)', 'ctx.request().removeTrailers()', 'ctx.request().setPrivateHeader("X-A", "1")', 'setCache("a", 0)', 'console.log()']
+        .map((call) => [`return ${call}`, 403, 200]),
+    ...['headers.set("X-A", "")', 'headers.add("X-A", "")', 'headers.del("X-A")', 'query.set("a", "")', 'query.del("a")', 'writeBody("")', 'writeJson(0)']
+        .map((call) => [`return ctx.request().${call}`, undefined, 200]),
+];
+
+test('a guard must say yes, and another module must not say no', async () => {
+    const checks = `import { setCache } from "dgate/storage"; const checks = [${RESULTS.map(([code]) => `(ctx) => { ${code}; }`)}];
+        const check = (ctx) => checks[ctx.request().headers.get("X-Row")](ctx);`;
+    await gateway.module('sync', `${checks} export const requestModifier = check;`, { moduleApi: 'dgate1' });
+    await gateway.module('async', `${checks} export const requestModifier = async (ctx) => check(ctx);`, { moduleApi: 'dgate1' });
+    await gateway.module('handles', `${checks} export const requestHandler = async (ctx) => check(ctx);`, { moduleApi: 'dgate1' });
+    for (const [field, name, column] of [['guards', 'sync', 1], ['guards', 'async', 1], ['guards', 'handles', 1], ['modules', 'sync', 2], ['modules', 'async', 2]]) {
+        const path = await route({ [field]: [name], service: 'up' });
+        for (const [i, row] of RESULTS.entries()) {
+            if (row[column] !== undefined) assert.equal((await gateway.proxy(path, { headers: { 'X-Row': i } })).status, row[column], `${field} ${name}: ${row[0]}`);
+        }
+    }
+    await gateway.logged(/the guard returned nothing, so the request gets 403: return true to admit.* name=async/);
+
+    await gateway.module('fetches', program('return [true, request, undefined, "", 401, {}][request.headers.get("X-Row")];'));
+    await gateway.module('script', 'function requestModifier(ctx) { return [true, undefined, false, 401][ctx.request.headers["x-row"]]; }', { moduleApi: 'dgate2' });
+    for (const [fields, expected] of [[{ guards: ['fetches'] }, [200, 200, 403, 403, 401, 500]], [{ guards: ['script'] }, [200, 403, 403, 401]], [{ modules: ['script'] }, [200, 200, 200, 200]]]) {
+        const path = await route({ ...fields, service: 'up' });
+        assert.deepEqual(await Promise.all(expected.map(async (_, i) => (await gateway.proxy(path, { headers: { 'X-Row': i } })).status)), expected, JSON.stringify(fields));
+    }
+});
+
+test('a write reports a guard that can end without a result', async () => {
+    for (const [body, isReported] of [
+        ['if (!ok) return 401;', true],
+        ['if (ok) return; return false;', true],
+        ['return ok ? undefined : 401;', true],
+        ['return ctx.caller()?.admin;', true],
+        ['return await check(ctx);', true],
+        ['switch (ok) { case 1: return true; default: break; }', true],
+        ['return ctx.caller()?.admin ?? false;', false],
+        ['try { check(ctx); return true; } catch { ctx.response().status(401).end(); }', false],
+        ['switch (ok) { case 1: case 2: return true; default: throw new Error("no"); }', false],
+        ['for (;;) { if ([1].some(() => { return; })) return true; }', false],
+    ]) {
+        await gateway.module(`ends${++count}`, `const ok = Date.now(); function check(ctx): void {}\nexport async function requestModifier(ctx) { ${body} }`);
+        const warnings = (await put(`r${count}`, { guards: [`ends${count}`], service: 'up' })).json.warnings?.join() ?? '';
+        assert.equal(/\(line 2\) can end requestModifier without a result.*return true to admit/.test(warnings), isReported, body + warnings);
+    }
+    assert.equal((await put('ends', { modules: [`ends${count - 9}`], service: 'up' })).json.warnings, undefined);
+});
+
 test('a guard fails closed, and so does its canary', async () => {
-    for (const [i, source] of [program('ctx.passThroughOnException(); throw new Error("planned");'), program(''), 'module.exports = Object.fromEntries([["response" + "Modifier", () => {}]]);'].entries()) {
+    for (const [i, source] of [program('ctx.passThroughOnException(); throw new Error("planned");'), program('return "yes";'), 'module.exports = Object.fromEntries([["response" + "Modifier", () => {}]]);'].entries()) {
         await gateway.module(`broken${i}`, source, { moduleType: 'javascript' });
         assert.deepEqual(await statuses(await route({ guards: [`broken${i}`], service: 'up' })), [500, 500], source);
     }

@@ -17,7 +17,7 @@ test('a cause is one item, and guards at work are none', () => withUpstream((req
         },
     };
     await withGateway({ workers: 1, sites }, async (gateway) => {
-        await gateway.module('staff', 'export function requestModifier(ctx) { if (!ctx.query().get("staff")) ctx.response().status(404).end(); }');
+        await gateway.module('staff', 'export function requestModifier(ctx) { if (!ctx.query().get("staff")) ctx.response().status(404).end(); return true; }');
         await gateway.module('broken', 'export function requestModifier() { throw new Error("no"); }');
         for (const [name, guard] of [['never', 'staff'], ['before', 'staff'], ['one', 'broken'], ['two', 'broken']])
             await gateway.put('route', { name, hosts: ['c.test'], paths: [`/${name}`], service: 'c.test', guards: [guard] });

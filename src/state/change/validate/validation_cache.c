@@ -49,6 +49,7 @@ void validation_cache_finish_module(struct change_module *m)
     free(m->meant);
     free(m->unusable);
     free(m->doubtful);
+    free(m->without_result);
     json_decref(m->options_schema);
 }
 
@@ -136,6 +137,8 @@ static void read_functions(const json_t *compiled, struct change_module *ret)
     ret->unusable = unusable != NULL ? mem_strdup(unusable) : NULL;
     const char *doubtful = json_get_string(compiled, "doubtful");
     ret->doubtful = doubtful != NULL ? mem_strdup(doubtful) : NULL;
+    const char *without_result = json_get_string(compiled, "withoutResult");
+    ret->without_result = without_result != NULL ? mem_strdup(without_result) : NULL;
     ret->knows_functions = json_is_array(names);
     if (!ret->knows_functions && json_get_bool(compiled, "middleware"))
         ret->functions = CHANGE_REQUEST_MODIFIER;

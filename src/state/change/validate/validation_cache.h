@@ -73,6 +73,7 @@ struct change_module {
     char *meant;
     char *unusable; /* why an export that looks like a handler cannot run; NULL: none */
     char *doubtful; /* the same, if its author may have meant it so */
+    char *without_result; /* where it returns nothing, which a guard must not; NULL: nowhere */
     struct model_strings guards;  /* the exports that may hold a guard */
     struct model_strings exports; /* all of them, if knows_exports */
     json_t *options_schema;       /* the one that it exports; NULL: none */

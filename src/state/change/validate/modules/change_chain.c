@@ -279,14 +279,6 @@ static bool may_have_service(const struct chain *c)
     return falls_back || backends_has_service(c->route);
 }
 
-/* The compiler does not know that a module is a guard, whose false or status does reject. */
-static bool is_doubtful(const struct chain *c, size_t index)
-{
-    const char *doubt = facts_of(c, index)->doubtful;
-    return doubt != NULL &&
-           !(is_guard(c, index) && strstr(doubt, " from requestModifier,") != NULL);
-}
-
 /* Reports a module that is not a library, and has an export that only looks like a handler or no
  * function that the route calls. */
 static void check_functions(const struct chain *c, size_t index)
@@ -306,7 +298,9 @@ static void check_functions(const struct chain *c, size_t index)
         report_module(c, index, CHANGE_CHAIN_ERROR,
                       "is a guard, but cannot reject a request: export requestModifier, "
                       "requestHandler or default { fetch }");
-    } else if ((uncalled != NULL || is_doubtful(c, index)) && !may_be_library(c, index)) {
+    } else if (is_guard(c, index) && m->without_result != NULL) {
+        report_module(c, index, CHANGE_CHAIN_WARNING, m->without_result);
+    } else if ((uncalled != NULL || m->doubtful != NULL) && !may_be_library(c, index)) {
         /* Earlier releases have no exported schemas, so these modules can be rejected. */
         const bool is_misplaced =
             uncalled != NULL && m->functions == 0 && m->options_schema != NULL;
