@@ -109,20 +109,6 @@ const GAPS = {
         under({ headers: remove('X-Internal') }, { headers: { request: { set: { 'X-Internal': 'no' } } } }),
         under({ headers: { request: { set: { 'X-Env': 'prod' } } } }, { headers: remove('A') }),
     ]],
-    auth_skipped: [[
-        under({ auth }, { respond: { text: 'secret' } }),
-        own({ auth, respond: { text: 'secret' } }),
-        own({ auth, redirect: { to: 'https://files.test/secret' } }),
-        own({ respond: { text: 'secret' } }, webhook),
-        own({ redirect: { to: 'https://files.test/secret' } }, { modules: [{ name: 'dgate:waf', options: { url: 'http://127.0.0.1:1' } }] }),
-        { ...webhook, ...own({ respond: { text: 'secret' } }, { ...webhook, skipModules: ['dgate:webhook'] }) },
-    ], [
-        own({ respond: { text: 'secret', afterValidation: true } }, webhook),
-        { ...webhook, ...own({ respond: { text: 'secret' } }, webhook) },
-        own({ auth, respond: { text: 'secret', afterValidation: true } }),
-        own({ auth, respond: { status: 503 } }),
-        under({ auth }, { auth: false, respond: { text: 'ok' } }),
-    ]],
     cache_shared: [[own({ ...exchange(), cache: { perCaller: false } }), under(exchange(), { cache: { perCaller: false } })], [
         own({ ...exchange(), cache: {} }),
         own({ ...exchange({ type: 'client_credentials' }), cache: { perCaller: false } }),

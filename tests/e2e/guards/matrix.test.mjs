@@ -121,7 +121,7 @@ for (const [guard, [settingsOf, credentialsOf]] of Object.entries(GUARDS)) {
                 if (await getsPrivate(world, responder)) found.open.push(responder);
             }
             const exceptions = exceptionsOf(guard, namespace, settings);
-            assert.deepEqual(found, { namespace, broken: [], open: exceptions, warned: exceptions });
+            assert.deepEqual(found, { namespace, broken: [], open: exceptions, warned: [] });
         }
     }));
 }

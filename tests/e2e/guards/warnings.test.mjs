@@ -78,29 +78,12 @@ test('lines that reach a guarded path in less obvious ways', async () => {
         [blocked(403, '/old/up: { retries: 1 }'), /set policies.respond to false/],
         [blocked(403, '/old/up: { policies: { respond: false } }')],
         [blocked(410, '/old/up: { retries: 1 }')],
-        ['sites: { "http://a.test": { module: ./guard.js, /app: ./app.js, /r: { policies: { respond: { text: r } } } } }\n', /auth_skipped/],
     ]) {
         const { status, output } = await run(file + SERVER, 'check', '--strict');
         assert.equal(status, expected ? 1 : 0, file + output);
         if (expected) assert.match(output, expected);
     }
 });
-
-test('a program before a local response warns exactly if it is skipped', () => withGateway({
-    workers: 1,
-    modules: Object.entries({
-        deny: 'export default { fetch: () => new Response("", { status: 401 }) };',
-        app: 'export default { fetch: () => new Response("app") };',
-        handler: 'export const requestHandler = () => {};',
-        modifier: 'export const requestModifier = () => {};',
-    }).map(([name, payloadRaw]) => ({ name, payloadRaw })),
-}, async (gateway) => {
-    const policies = { respond: { text: 'in', afterValidation: true } };
-    for (const [modules, status] of [['deny app', 401], ['modifier deny handler', 401], ['deny modifier', 200], ['handler deny app', 200]]) {
-        const warnings = await warningsOf(gateway, 'route', { name: 'a', paths: ['/a'], modules: modules.split(' '), policies });
-        assert.deepEqual([(await gateway.proxy('/a')).status, /runs before module deny/.test(warnings)], [status, status === 200], modules);
-    }
-}));
 
 test('a request that misses the conditions of a guarded path', async () => {
     mkdirSync(join(dir, 'www'));

@@ -177,13 +177,3 @@ test('a site guards the assets, and a reload keeps the environment of run', asyn
         await exited;
     }
 });
-
-test('check warns if a folder precedes a Worker that stands before an upstream', async (t) => {
-    const dir = npmProject(t, {
-        'wrangler.toml': HEAD, 'index.js': responding('1'), 'private/a.txt': 'a',
-        'dgate.yaml': 'sites:\n  http://a.localhost: { module: ./wrangler.toml, upstream: localhost:3000, /files/**: ./private }\n',
-    });
-    const { status, stderr } = await dgate(dir, ['check', '--strict']);
-    assert.equal(status, 1);
-    assert.match(stderr, /static runs before module/);
-});

@@ -199,7 +199,7 @@ test('a write reports a guard that can end without a result', async () => {
         const warnings = (await put(`r${count}`, { guards: [`ends${count}`], service: 'up' })).json.warnings?.join() ?? '';
         assert.equal(/\(line 2\) can end requestModifier without a result.*return true to admit/.test(warnings), isReported, body + warnings);
     }
-    assert.equal((await put('ends', { modules: [`ends${count - 9}`], service: 'up' })).json.warnings, undefined);
+    assert.doesNotMatch((await put('ends', { modules: [`ends${count - 9}`], service: 'up' })).text, /without a result/);
 });
 
 test('a guard fails closed, and so does its canary', async () => {
@@ -246,7 +246,6 @@ test('a PUT without the field keeps it, and false removes it', async () => {
 
 test('warnings, the status and the chain know guards', async () => {
     const warnings = async (name, fields) => (await put(name, fields)).json.warnings?.join() ?? '';
-    assert.match(await warnings('fixed', { policies: { respond, auth } }), /respond runs first/);
     assert.equal(await warnings('fixed', { guards: ['modifier'], policies: { respond, auth } }), '');
     const { guards, chain } = await get('route-status/default/fixed');
     assert.deepEqual([guards, chain.steps.map((step) => step.name), chain.steps[1].guard], [['key', 'guard'], ['auth', 'modifier', 'respond'], true]);

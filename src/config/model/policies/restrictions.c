@@ -210,15 +210,6 @@ bool restrictions_turns_away(struct guard_settings s, struct guard_settings guar
                                         guard_settings_section(guarded, fixed)) == 0);
 }
 
-const char *restrictions_after_early_response(struct guard_settings s)
-{
-    for (row_cursor f = guard_settings_rows(); s.route->guards == NULL && *f != NULL; f++) {
-        if ((*f)->guard == POLICIES_AUTHENTICATES && restricting(s, *f) != NULL)
-            return (*f)->path;
-    }
-    return NULL;
-}
-
 static const char *public_name(const struct policies_field *f)
 {
     return f->alias != NULL ? f->alias : f->path + str_after_last(str_of(f->path), '.');

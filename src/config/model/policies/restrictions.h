@@ -48,9 +48,6 @@ const char *restrictions_responder(struct guard_settings s, enum policies_respon
 /* Returns true if the route rejects every request, or has a fixed response that guarded has not. */
 bool restrictions_turns_away(struct guard_settings s, struct guard_settings guarded);
 
-/* Returns the name of a restricting policy that an early response would precede, or NULL. */
-const char *restrictions_after_early_response(struct guard_settings s);
-
 /* Returns a new array of the ways in which the route keeps anonymous clients out, such as "jwt". */
 json_t *restrictions_names(struct guard_settings s) __attribute__((warn_unused_result));
 

@@ -18,7 +18,6 @@ void gap_scope_finish(struct gap_scope *s)
 {
     mtls_hosts_finish(&s->hosts);
     json_decref(s->facts);
-    json_decref(s->middleware);
     for (size_t i = 0; i < s->fallbacks.n; i++)
         model_destroy(s->fallbacks.v[i]);
     vec_finish(&s->fallbacks);
@@ -148,7 +147,6 @@ static json_t *describe_module(const struct model_resource *r, struct str name)
     const json_t *compiled = r != NULL ? r->module.compiled : NULL;
     const char *js = json_get_string(compiled, "js");
     json_t *handlers = json_object_get(compiled, "handlers");
-    json_t *candidates = json_object_get(compiled, "guardExports");
     (void)name;
     if (r == NULL || js == NULL)
         return json_integer(0);
@@ -157,15 +155,11 @@ static json_t *describe_module(const struct model_resource *r, struct str name)
     /* Without a list of handlers, only a run shows what the module is. */
     const bool is_program = !module_middleware_is_used(&r->module) &&
                             (handlers == NULL || json_text_has_name(handlers, STR("fetch")));
-    const bool is_modifier = json_text_has_name(handlers, STR("requestModifier")) ||
-                             json_text_has_name(candidates, STR("requestModifier"));
     const bool has_handler = json_text_has_name(handlers, STR("requestHandler"));
     const bool edits = json_text_has_name(handlers, STR("responseModifier"));
     const unsigned known = (edits ? GAP_SCOPE_RESPONSE_MODIFIER : 0) |
-                           (is_program || has_handler ? GAP_SCOPE_RESPONDS : 0) |
-                           (has_handler ? 0 : GAP_SCOPE_NO_HANDLER);
-    return json_integer((handlers != NULL ? known : 0) | (is_modifier ? GAP_SCOPE_MODIFIER : 0) |
-                        (is_program ? GAP_SCOPE_PROGRAM : 0) |
+                           (is_program || has_handler ? GAP_SCOPE_RESPONDS : 0);
+    return json_integer((handlers != NULL ? known : 0) | (is_program ? GAP_SCOPE_PROGRAM : 0) |
                         (assigns_service(js) ? GAP_SCOPE_CHOOSES_SERVICE : 0));
 }
 
@@ -226,20 +220,6 @@ struct gap_terms_route gap_scope_classify(struct gap_scope *s, size_t index)
         json_string_length(json_object_iter_value(json_object_iter(endpoints))) > 0 ||
         guard_settings_section((struct guard_settings){route, s->ns}, "rewrite") != NULL;
     return r;
-}
-
-bool gap_scope_is_middleware(struct gap_scope *s, const char *module)
-{
-    if (s->middleware == NULL) {
-        s->middleware = json_object();
-        for (const struct gap_scope_route *r = s->v; r < s->v + s->n; r++) {
-            const bool passes_on = backends_has_service(r->model) ||
-                                   json_is_object(json_object_get(r->model->policies, "mcp"));
-            for (size_t i = 0; i + (passes_on ? 0 : 1) < r->model->modules.n; i++)
-                json_put_bool(s->middleware, r->model->modules.v[i], true);
-        }
-    }
-    return json_object_get(s->middleware, module) != NULL;
 }
 
 struct route_samples *gap_scope_samples(struct gap_scope *s)

@@ -54,7 +54,6 @@ struct gap_scope {
         char service[MODEL_NAME_MAX + 1];
         json_t *endpoints;
     } recent[2]; /* the last two results of gap_scope_endpoints() */
-    json_t *middleware;
     struct {
         VEC_OF(struct model_resource *); /* NULL: it does not exist */
         json_t *positions;               /* by name */
@@ -88,14 +87,11 @@ json_t *gap_scope_service_endpoints(struct gap_scope *s, const struct model_ref 
 
 /* Returns these bits for a module that is not built in. */
 enum gap_scope_module {
-    GAP_SCOPE_MODIFIER = 1,
     GAP_SCOPE_PROGRAM = 2,
     GAP_SCOPE_CHOOSES_SERVICE = 4,
     GAP_SCOPE_WORKER = 8,
     GAP_SCOPE_RESPONSE_MODIFIER = 64,
-    /* These two are set only if its handlers are known. */
-    GAP_SCOPE_RESPONDS = 16,  /* it is a program, or has a requestHandler */
-    GAP_SCOPE_NO_HANDLER = 32 /* it has no requestHandler */
+    GAP_SCOPE_RESPONDS = 16 /* it is known to be a program, or to have a requestHandler */
 };
 unsigned gap_scope_module(struct gap_scope *s, const char *ns, const char *name);
 
@@ -108,9 +104,6 @@ struct gap_terms_route gap_scope_terms(struct gap_scope *s, size_t index);
 struct gap_terms_route gap_scope_classify(struct gap_scope *s, size_t index);
 
 /* --- after the last route was added --- */
-
-/* Returns true if a service, mcp or another module follows the module on some route. */
-bool gap_scope_is_middleware(struct gap_scope *s, const char *module);
 
 /* Returns the routers. Their routes have the same indexes. */
 struct route_samples *gap_scope_samples(struct gap_scope *s);

@@ -18,7 +18,6 @@
 #include "state/change/gaps/lost_guards.h"
 #include "state/change/gaps/missed_guards.h"
 #include "state/change/gaps/passed_headers.h"
-#include "state/change/gaps/skipped_guards.h"
 #include "state/change/gaps/spelling_check.h"
 
 enum { TEXT_SIZE = GAP_CHECK_TEXT_SIZE + 64 };
@@ -438,7 +437,6 @@ static const struct gap {
     {"method_bypass", missed_guards_method, OF_ROUTE, NEIGHBORS},
     {"identity_header_passed", passed_headers_identity, OF_ROUTE, NEIGHBORS},
     {"headers_replaced", passed_headers_replaced, OF_ROUTE, NAMESPACE},
-    {"auth_skipped", skipped_guards_check, OF_ROUTE, NAMESPACE},
     {"transform_skipped", transform_skipped, OF_ROUTE, NAMESPACE},
     {"secret_shared", secret_shared, OF_ROUTE, NAMESPACE},
     {"cache_shared", cache_shared, OF_ROUTE, NAMESPACE},

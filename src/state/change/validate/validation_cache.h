@@ -71,8 +71,8 @@ struct change_module {
     unsigned functions; /* enum change_function bits; called unless the module is a library */
     char *misspelt;     /* an export that looks like a typo of meant; NULL: none */
     char *meant;
-    char *unusable; /* why an export that looks like a handler cannot run; NULL: none */
-    char *doubtful; /* the same, if its author may have meant it so */
+    char *unusable;       /* why an export that looks like a handler cannot run; NULL: none */
+    char *doubtful;       /* the same, if its author may have meant it so */
     char *without_result; /* where it returns nothing, which a guard must not; NULL: nowhere */
     struct model_strings guards;  /* the exports that may hold a guard */
     struct model_strings exports; /* all of them, if knows_exports */
