@@ -148,7 +148,7 @@ function inRequestPhase({ name: module, options, isGuard }: Loaded, fetch: AnyFu
     const source: Source = { verdict: Verdict.Guard };
     const begin = (context: Context, handle: number, serviceCall: ServiceCall): unknown => {
         const ctx = new ExecutionContext(handle, module, options, serviceCall);
-        const onValue = (value: unknown) => {
+        const onValue = (value: unknown): unknown => {
             if (isGuard && !serviceCall.isForwarded) return applyResult(context, value, source);
             return serviceCall.isProxied && serviceCall.isForwarded && value === undefined ? undefined : requireResponse(value);
         };

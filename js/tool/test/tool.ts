@@ -55,7 +55,7 @@ export type ToolEvent = ServerEvent | UpstreamEvent | ResponseEvent | DataEvent 
 
 // src/runtime/test_session.c answers these.
 export type Question =
-    | { op: "route"; modules: string[]; options: (object | null)[]; targets: number[]; api: string; background: boolean; route: object; service: object | null; services: object[] }
+    | { op: "route"; modules: string[]; options: (object | null)[]; guards: number; targets: number[]; api: string; background: boolean; route: object; service: object | null; services: object[] }
     | {
           op: "request";
           method: string;
