@@ -44,7 +44,8 @@ enum err_code server_keys_attach(const struct config *c, struct store *s, struct
     if (code != ERR_OK)
         return code;
     const struct keyring_id active = store_encryption_active(r);
-    store_read_end(r);
+    if (store_read_end(r, e) != ERR_OK)
+        return ERR_IO;
     if (active.text[0] == '\0' || keyring_find(&keys, str_of(active.text)) != NULL)
         return ERR_OK;
     if (keys.n == 0) {

@@ -251,7 +251,7 @@ static bool has_format_floor(const struct config *c)
     if (storage_dir_open_store(c, &s, &ignored) == ERR_OK &&
         store_read_begin(s, &r, &ignored) == ERR_OK) {
         has = format_floor_is_in(r);
-        store_read_end(r);
+        has = store_read_end(r, NULL) == ERR_OK && has;
     }
     store_close(s);
     return has;

@@ -143,8 +143,7 @@ static bool can_load(const struct link *k)
         return true;
     const bool can = store_read_begin(k->links->options.store, &read, NULL) == ERR_OK &&
                      store_format(read) <= k->format;
-    store_read_end(read);
-    return can;
+    return store_read_end(read, NULL) == ERR_OK && can;
 }
 
 static void send_welcome(struct link *k)

@@ -101,8 +101,7 @@ static void cancel_outdated(struct acme *a)
         if (store_read_begin(a->options.store, &read, NULL) != ERR_OK)
             return;
         const bool is_outdated = acme_attempt_is_outdated(a->attempts.v[i], read);
-        store_read_end(read);
-        if (is_outdated)
+        if (store_read_end(read, NULL) == ERR_OK && is_outdated)
             remove_attempt(a, i, 0);
     }
 }
@@ -153,11 +152,11 @@ static void on_leased(void *user, bool taken)
         requeue(a, key, now_wall_ms() + LEASE_RETRY_MS);
     } else {
         struct acme_attempt *attempt = acme_attempt_begin(&a->env, read, key);
-        store_read_end(read);
+        const bool is_read = store_read_end(read, NULL) == ERR_OK;
         if (attempt != NULL)
             vec_push(&a->attempts, attempt);
         else
-            requeue(a, key, 0);
+            requeue(a, key, is_read ? 0 : now_wall_ms() + LEASE_RETRY_MS);
     }
     buf_clear(&a->domain);
     schedule(a);
@@ -360,7 +359,7 @@ static void retry_domain(struct acme *a, struct store_read *read, const struct m
     const int64_t asked_ms = acme_failure_not_before(failure);
     const int64_t allowed_ms =
         asked_ms > a->env.paused_until_ms ? asked_ms : a->env.paused_until_ms;
-    if (failure == NULL) {
+    if (store_read_error(read, &e) != ERR_OK || failure == NULL) {
         r.done(r.user, &e, 0);
     } else if (allowed_ms > now_ms) {
         now_rfc3339(allowed_ms, when);
@@ -395,7 +394,7 @@ void acme_retry(struct acme *a, const struct model_ref *domain, acme_retry_fn do
         (void)err_set(&e, ERR_NOT_FOUND, "domain not found");
     else if (store_read_begin(a->options.store, &read, &e) == ERR_OK)
         retry_domain(a, read, domain, buf_str(&key), (struct retry){done, user});
-    store_read_end(read);
+    store_read_close(read);
     buf_finish(&key);
     if (e.code != ERR_OK)
         done(user, &e, 0);

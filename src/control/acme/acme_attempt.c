@@ -532,7 +532,10 @@ static void on_ari(void *user, const struct acme_ari_result *result)
         log_info("acme", "cannot get renewal information (ARI): %s", result->error->msg);
     if (store_read_begin(a->options->store, &read, NULL) == ERR_OK) {
         record = acme_schedule_ari_entry(read, domain, result, now_ms);
-        store_read_end(read);
+        if (store_read_end(read, NULL) != ERR_OK) {
+            json_decref(record);
+            record = NULL;
+        }
     }
     a->retry_ms = now_ms + STORE_RETRY_MS;
     if (record == NULL) {
@@ -603,7 +606,8 @@ static void begin_ordering(struct acme_attempt *a, struct store_read *read)
     a->certificate = acme_schedule_certificate(read, a->env->ca, key);
     a->stored_account =
         system_entries_get(read, SYSTEM_ENTRIES_ACME_ACCOUNT, a->options->directory, NULL);
-    open_account(a, a->stored_account);
+    if (store_read_error(read, NULL) == ERR_OK) /* or it would replace the account */
+        open_account(a, a->stored_account);
 }
 
 /* Handshakes then find the wildcard's certificate. */
@@ -625,7 +629,7 @@ static void begin_with_ca(struct acme_attempt *a, struct store_read *read)
     const int64_t now_ms = now_wall_ms();
     const struct acme_wildcard wildcard = acme_wildcard_of(read, a->env->ca, key, a->resource);
     struct buf id;
-    if (wildcard.idle_until_ms > 0)
+    if (wildcard.idle_until_ms > 0 || store_read_error(read, NULL) != ERR_OK)
         return;
     buf_init(&id, ID_MAX);
     a->renew_ms = due.renew_ms;
@@ -652,7 +656,7 @@ struct acme_attempt *acme_attempt_begin(struct acme_attempt_env *env, struct sto
     a->resource = json_text_parse(read_domain(read, key), NULL);
     a->names = json_object_get(a->resource, "patterns");
     a->records = acme_records_for_cleanup(read, key, a->resource);
-    if (a->records != NULL)
+    if (a->records != NULL && store_read_error(read, NULL) == ERR_OK)
         begin_cleanup(a);
     else if (a->resource != NULL)
         begin_with_ca(a, read);

@@ -76,10 +76,10 @@ static bool write_entry(struct acme_lease *l)
     json_t *stored = NULL;
     if (store_read_begin(l->options.store, &read, NULL) == ERR_OK) {
         stored = system_entries_get(read, SYSTEM_ENTRIES_ACME_LEASE, STR(""), &revision);
-        store_read_end(read);
     }
     const bool is_free =
-        stored == NULL || str_eq(json_text_member(stored, "holder"), str_of(l->holder));
+        store_read_end(read, NULL) == ERR_OK &&
+        (stored == NULL || str_eq(json_text_member(stored, "holder"), str_of(l->holder)));
     json_decref(stored);
     if (!is_free)
         return false;

@@ -113,7 +113,8 @@ void acme_queue_reload_all(struct acme_queue *w)
     if (system_entries_key(&prefix, SYSTEM_ENTRIES_ACME_RECORDS, STR("")))
         store_each(l.read, STORE_ENTRIES, buf_str(&prefix), STR(""), on_records, &l);
     buf_finish(&prefix);
-    store_read_end(l.read);
+    if (store_read_end(l.read, &e) != ERR_OK)
+        log_warn("acme", "cannot read domains: %s", e.msg);
 }
 
 static bool on_tagged_domain(void *user, struct str key, struct str value)
@@ -127,7 +128,7 @@ void acme_queue_reload_below_wildcards(struct acme_queue *w)
     if (store_read_begin(w->store, &l.read, NULL) != ERR_OK)
         return;
     store_each(l.read, STORE_RESOURCES, ACME_DOMAIN_KEY_PREFIX, STR(""), on_tagged_domain, &l);
-    store_read_end(l.read);
+    store_read_close(l.read);
 }
 
 void acme_queue_reload(struct acme_queue *w, struct str key)
@@ -136,7 +137,7 @@ void acme_queue_reload(struct acme_queue *w, struct str key)
     if (store_read_begin(w->store, &l.read, NULL) != ERR_OK)
         return;
     load(&l, key);
-    store_read_end(l.read);
+    store_read_close(l.read);
 }
 
 void acme_queue_postpone(struct acme_queue *w, struct str key, int64_t due_ms)

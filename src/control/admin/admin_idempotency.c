@@ -95,7 +95,10 @@ bool admin_idempotency_replay(struct admin_request *rq)
     if (read == NULL)
         return true;
     const bool found = change_idempotency_find(read, str_of(rq->idempotency.name), &a);
-    store_read_end(read);
+    if (store_read_end(read, NULL) != ERR_OK && !found) {
+        admin_response_err(rq, &rq->read_error);
+        return true;
+    }
     if (found) {
         /* The account may have lost its role since. */
         if (a.stored == NULL || admin_authz_body(rq, a.stored))

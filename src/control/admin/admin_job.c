@@ -21,7 +21,7 @@ static void work(void *user)
         store_read_begin(job->options.store, &read, &job->error) != ERR_OK)
         return;
     job->work(job, read);
-    store_read_end(read);
+    (void)!store_read_end(read, &job->error);
 }
 
 static void on_done(void *user, bool is_closed)
@@ -47,7 +47,7 @@ static bool is_small(struct store *store)
     if (store_read_begin(store, &read, NULL) != ERR_OK)
         return true; /* work() reports the error */
     const struct store_usage usage = store_usage(read);
-    store_read_end(read);
+    store_read_close(read);
     return usage.tables[STORE_RESOURCES] + usage.tables[STORE_DOCUMENTS] <= SMALL_STORE_BYTES;
 }
 

@@ -429,14 +429,20 @@ bool admin_request_is_page(const struct admin_request *rq)
            admin_request_param(rq, ADMIN_REQUEST_OFFSET).len > 0;
 }
 
-struct store_read *admin_request_snapshot(struct admin_request *rq)
+struct store_read *admin_request_snapshot_of(struct admin_request *rq, struct store *store)
 {
     struct store_read *read = NULL;
     struct err e = {0};
-    if (store_read_begin(rq->admin->options.store, &read, &e) == ERR_OK)
-        return read;
-    admin_response_err(rq, &e);
-    return NULL;
+    if (store_read_begin(store, &read, &e) == ERR_OK)
+        store_read_set_sink(read, &rq->read_error);
+    else
+        admin_response_err(rq, &e);
+    return read;
+}
+
+struct store_read *admin_request_snapshot(struct admin_request *rq)
+{
+    return admin_request_snapshot_of(rq, rq->admin->options.store);
 }
 
 struct store_read *admin_request_list_snapshot(struct admin_request *rq,

@@ -160,6 +160,7 @@ struct admin_request {
     struct admin_metrics *metrics;     /* the metrics being sent, or NULL */
     struct admin_job *job;             /* the work on a thread, or NULL */
     struct str unsent;                 /* the rest of a console file that is being sent */
+    struct err read_error;             /* of a snapshot; it replaces the JSON response */
     bool has_lists;                    /* the body may hold many resources; set before parsing */
     size_t parsed_bytes;               /* memory of the parsed body (admin_memory.h) */
 };
@@ -237,8 +238,11 @@ bool admin_request_flag(struct admin_request *rq, enum admin_request_param id, b
 bool admin_request_page(struct admin_request *rq, struct admin_request_page *ret)
     __attribute__((warn_unused_result));
 
-/* Opens a snapshot of the store. */
+/* Open a snapshot of the node's store, or of the given one. If a read fails, its error replaces the
+ * request's JSON response, so end it with store_read_close(). */
 struct store_read *admin_request_snapshot(struct admin_request *rq)
+    __attribute__((warn_unused_result));
+struct store_read *admin_request_snapshot_of(struct admin_request *rq, struct store *store)
     __attribute__((warn_unused_result));
 
 /* Parses limit and offset, then opens a snapshot. */

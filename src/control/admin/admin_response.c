@@ -60,6 +60,12 @@ static void add_warnings(const struct admin_request *rq, json_t *response)
     json_put(response, "warnings", messages);
 }
 
+static json_t *error_object(enum admin_code code, const char *text)
+{
+    return json_pack("{s:o, s:i, s:b, s:s}", "error", json_text_string(str_of(text)), "status",
+                     (int)admin_code_status(code), "success", 0, "code", admin_code_name(code));
+}
+
 void admin_response_json(struct admin_request *rq, uint16_t status,
                          const struct http_headers *extra, json_t *json)
 {
@@ -68,6 +74,13 @@ void admin_response_json(struct admin_request *rq, uint16_t status,
     if (rq->x == NULL) {
         json_decref(json);
         return;
+    }
+    if (rq->read_error.code != ERR_OK) {
+        const enum admin_code code = admin_code_of_err(&rq->read_error);
+        json_decref(json);
+        json = error_object(code, rq->read_error.msg);
+        status = admin_code_status(code);
+        extra = NULL;
     }
     if (rq->hold_response != NULL && json_get_bool(json, "success")) {
         rq->hold_response(rq, status, extra, json);
@@ -146,12 +159,6 @@ void admin_response_list(struct admin_request *rq, json_t *data, size_t count)
                                   "status_code", 200, "success", 1));
 }
 
-static json_t *error_object(enum admin_code code, const char *text)
-{
-    return json_pack("{s:o, s:i, s:b, s:s}", "error", json_text_string(str_of(text)), "status",
-                     (int)admin_code_status(code), "success", 0, "code", admin_code_name(code));
-}
-
 void admin_response_error(struct admin_request *rq, enum admin_code code, const char *fmt, ...)
 {
     char text[ERR_MESSAGE_MAX];
@@ -177,6 +184,14 @@ void admin_response_err(struct admin_request *rq, const struct err *e)
     const struct str after = admin_code_status(code) == 503 ? STR(RETRY_AFTER_S) : STR("");
     reply_with_header(rq, code, (struct http_header){STR("Retry-After"), after, HTTP_HEADER_OTHER},
                       text);
+}
+
+void admin_response_abort(struct admin_request *rq, const struct err *e)
+{
+    if (rq->x->head_sent)
+        exchange_reset(rq->x, EXCHANGE_CANCELED);
+    else
+        admin_response_err(rq, e);
 }
 
 void admin_response_precondition_failed(struct admin_request *rq, const struct err *e, json_t *data,

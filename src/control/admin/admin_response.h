@@ -44,6 +44,8 @@ void admin_response_json(struct admin_request *rq, uint16_t status,
 void admin_response_error(struct admin_request *rq, enum admin_code code, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 void admin_response_err(struct admin_request *rq, const struct err *e);
+/* The same for a streamed response: resets it if it has begun. */
+void admin_response_abort(struct admin_request *rq, const struct err *e);
 
 /* Sends 412 with the current resource in "data", and takes ownership of data. JSON null means
  * absent or hidden. revision gives the ETag; 0: none. */

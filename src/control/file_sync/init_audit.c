@@ -38,7 +38,7 @@ void init_audit_applied(struct init_audit *a, const struct engine_applied *appli
     if (a->file == NULL || store_read_begin(a->store, &read, NULL) != ERR_OK)
         return;
     const bool is_restore = change_log_is_restore(read, applied->revision);
-    store_read_end(read);
+    store_read_close(read);
     if (is_restore) {
         compare(a);
     } else if (!a->is_due && init_drift_has_restored()) {

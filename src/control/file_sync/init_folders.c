@@ -86,5 +86,5 @@ void init_folders_warn(const struct config *c, struct store *store, const json_t
         store_read_begin(store, &read, NULL) != ERR_OK)
         return;
     init_node_each(read, check_node, &(struct check){&c->proxy.static_dirs, nodes});
-    store_read_end(read);
+    store_read_close(read);
 }

@@ -144,5 +144,5 @@ void init_gaps_log(struct store *store, const struct config *config)
     json_decref(j.claims);
     json_decref(j.keys);
     json_decref(j.namespaces);
-    store_read_end(j.read);
+    store_read_close(j.read);
 }

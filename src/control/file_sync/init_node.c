@@ -152,7 +152,11 @@ void init_node_apply(const struct init_node *node, init_resources_done done, voi
     }
     json_t *last = system_entries_get(read, SYSTEM_ENTRIES_INIT_HASH, str_of(node->node_id), NULL);
     const bool joins = last == NULL && (!node->bootstraps || has_recorded_hashes(read));
-    store_read_end(read);
+    if (store_read_end(read, &e) != ERR_OK) {
+        json_decref(last);
+        done(user, &e);
+        return;
+    }
     struct init_run *s = mem_alloc(sizeof(*s));
     *s = (struct init_run){.node = *node, .done = done, .user = user};
     s->file = init_hash_of_file(node->config);

@@ -366,15 +366,19 @@ static void start(struct init_attempt *a)
     a->file.prunes_owned = init_attempt_has_top_level(a->config);
     if (a->problems.n == 0 && !a->only_records)
         init_missing_log(&a->file, a->read, a->keeps_members ? STR("") : a->set);
-    store_read_end(a->read);
+    const bool is_read = store_read_end(a->read, &e) == ERR_OK;
     /* The mark of the default namespace alone is not worth a revision. */
     const size_t records = a->writer.ops.n + (init_attempt_has_top_level(a->config) ? a->ops.n : 0);
-    if (a->problems.n == 0 && a->items.n + records > 0) {
+    if (is_read && a->problems.n == 0 && a->items.n + records > 0) {
         submit(a);
         return;
     }
     for (size_t i = 0; i < a->items.n; i++)
         model_destroy(a->items.v[i].resource);
+    if (!is_read) {
+        finish(a, &e);
+        return;
+    }
     if (init_drift_reject(&a->drift, &a->problems, NULL)) {
         retry(a, a->keeps_members);
         return;
@@ -422,8 +426,8 @@ void init_resources_audit(struct store *store, const struct config *config, cons
         .config = config, .node = node, .only_records = true, .is_audit = true};
     if (init_attempt_has_top_level(config) && store_read_begin(store, &a->read, NULL) == ERR_OK) {
         collect(a);
-        store_read_end(a->read);
-        init_drift_report_restored(&a->drift);
+        if (store_read_end(a->read, NULL) == ERR_OK)
+            init_drift_report_restored(&a->drift);
     }
     init_attempt_destroy(a);
 }

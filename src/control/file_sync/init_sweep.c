@@ -178,6 +178,8 @@ static void bury_records(struct scan *c)
     store_each(c->read, STORE_META, WRITER_RECORDS_PREFIX, from, collect_record, c);
     str_free(from);
     s->phase = DELETING;
+    if (store_read_error(c->read, NULL) != ERR_OK)
+        return;
     if (s->op_count > 0)
         propose(s, BURYING);
     else
@@ -210,7 +212,7 @@ static void forget_node(const struct scan *c)
     struct buf key;
     drop_ops(s);
     init_files_each(c->read, slot, collect_watched, s);
-    if (s->op_count > 0) {
+    if (s->op_count > 0 && store_read_error(c->read, NULL) == ERR_OK) {
         propose(s, DELETING);
         return;
     }
@@ -224,7 +226,8 @@ static void forget_node(const struct scan *c)
     if (buf_add(&key, INIT_REDIRECTS_PREFIX) && buf_add(&key, slot))
         add_if_stored(c, STORE_META, &key);
     buf_finish(&key);
-    propose(s, FORGETTING);
+    if (store_read_error(c->read, NULL) == ERR_OK)
+        propose(s, FORGETTING);
 }
 
 /* Updates the mark in a node's entry. Returns true if that has changed it. */
@@ -270,6 +273,8 @@ static void step(struct scan *c)
         json_decref(s->absent);
         s->absent = c->absent;
     }
+    if (store_read_error(c->read, NULL) != ERR_OK)
+        return;
     if (s->phase == BURYING)
         propose(s, DELETING);
     else if (s->phase == DELETING && s->from.len == 0)
@@ -288,13 +293,12 @@ static void on_timer(struct timeout *t)
     if (status.is_coordinator &&
         (status.oldest_format == 0 || status.oldest_format >= STORE_FORMAT))
         c.present = cluster_status_present(s->cluster, s->engine);
-    if (c.present != NULL && store_read_begin(s->store, &c.read, NULL) == ERR_OK) {
+    if (c.present != NULL && store_read_begin(s->store, &c.read, NULL) == ERR_OK)
         step(&c);
-    } else {
+    if (c.read == NULL || store_read_end(c.read, NULL) != ERR_OK) {
         reset(s);
         (void)json_object_clear(s->absent);
     }
-    store_read_end(c.read);
     json_decref(c.present);
 }
 

@@ -42,7 +42,8 @@ static bool all_agree(const struct init_takeover *t, struct census *c)
     json_put_bool(c->nodes, cluster_node_id(t->cluster), true);
     (void)!store_get(read, STORE_META, INIT_RESOURCES_LAST_FILE, &c->unclaimed);
     init_node_each(read, count_node, c);
-    store_read_end(read);
+    if (store_read_end(read, NULL) != ERR_OK)
+        return false;
     json_each_member (name, verdict, c->nodes) {
         if (json_is_null(verdict))
             return false;

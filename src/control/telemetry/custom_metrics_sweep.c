@@ -48,7 +48,8 @@ static void check(const struct sweep *s, struct store_read *read,
     if (revision == 0 &&
         (str_starts(name, STR(RESERVED_NAME_MODULE_PREFIX)) || builtin_modules_has_prefix(name)))
         revision = revision_of(read, (struct model_ref){.kind = MODEL_NAMESPACE, .name = ns});
-    node_metrics_expire(s->table, series->id, revision, now_wall_ms());
+    if (store_read_error(read, NULL) == ERR_OK)
+        node_metrics_expire(s->table, series->id, revision, now_wall_ms());
 }
 
 static void on_timer(struct timeout *t)
@@ -63,7 +64,7 @@ static void on_timer(struct timeout *t)
         (void)store_read_set_decrypting(read, false); /* only the revisions are needed */
         for (; n < BATCH && node_metrics_next(s->table, &s->at, &series); n++)
             check(s, read, &series);
-        store_read_end(read);
+        store_read_close(read);
     }
     if (n == BATCH) {
         timeout_set(t, 1);

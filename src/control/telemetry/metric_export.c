@@ -250,7 +250,7 @@ static void write_series(struct body_builder *w, struct str from)
     if (store_read_begin(o->store, &read, &why) != ERR_OK)
         return;
     store_each(read, STORE_RESOURCES, STR(""), from, on_stored, w);
-    store_read_end(read);
+    store_read_close(read);
 }
 
 static void close_custom(struct metric_export *e)

@@ -102,10 +102,11 @@ static void scan(struct series_sweep *s)
         return;
     struct live_keys k = {.node = s->node};
     store_each(read, STORE_RESOURCES, STR(""), STR(""), add_live_keys, &k);
-    store_read_end(read);
+    const bool is_read = store_read_end(read, NULL) == ERR_OK;
     if (k.n > 0)
         qsort(k.v, k.n, sizeof(*k.v), compare);
-    sweep(s, &k);
+    if (is_read)
+        sweep(s, &k);
     vec_finish(&k);
 }
 

@@ -1,5 +1,6 @@
 #include "core/base/crash.h"
 
+#include <setjmp.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <string.h>
@@ -20,6 +21,27 @@ static _Atomic pid_t reporter; /* the first thread that crashed */
 static atomic_int first_signal;
 static atomic_int stage;
 static struct stack_trace trace;
+static _Thread_local sigjmp_buf *guard;
+
+int crash_guard(crash_guard_fn fn, void *user, int on_fault)
+{
+    sigjmp_buf here __attribute__((uninitialized));
+    sigjmp_buf *const outer = guard;
+    if (sigsetjmp(here, 0) != 0) {
+        guard = outer;
+        return on_fault;
+    }
+    guard = &here;
+    const int result = fn(user);
+    guard = outer;
+    return result;
+}
+
+void crash_guard_escape(void)
+{
+    if (guard != NULL)
+        siglongjmp(*guard, 1);
+}
 
 /* Blocks all other signals. JavaScriptCore calls the handler with these blocked too. */
 static void allow_fatal_signals(void)
@@ -63,9 +85,14 @@ static void write_report(int signum)
 }
 
 /* A fault in one stage enters the handler again, which continues with the next stage. */
-static void on_crash(int signum)
+static void on_crash(int signum, siginfo_t *info, void *context)
 {
     pid_t first = 0;
+    if (guard != NULL && (signum == SIGBUS || signum == SIGSEGV) && info->si_code > 0) {
+        (void)pthread_sigmask(SIG_SETMASK, &((ucontext_t *)context)->uc_sigmask, NULL);
+        crash_guard_escape();
+    }
+    guard = NULL;
     if (!atomic_compare_exchange_strong(&reporter, &first, gettid()) && first != gettid()) {
         for (;;)
             (void)sleep(TIMEOUT_S);
@@ -87,7 +114,7 @@ static void on_crash(int signum)
 void crash_install(crash_write_fn write_line)
 {
     static char stack[STACK_SIZE]; /* for a stack overflow */
-    const struct sigaction action = {.sa_handler = on_crash, .sa_flags = SA_ONSTACK};
+    const struct sigaction action = {.sa_sigaction = on_crash, .sa_flags = SA_ONSTACK | SA_SIGINFO};
     stack_t existing = {0};
     writer = write_line;
     if (sigaltstack(NULL, &existing) == 0 && (existing.ss_flags & SS_DISABLE) != 0)

@@ -12,4 +12,13 @@ typedef void (*crash_write_fn)(struct str message, const struct log_field *field
  * JavaScriptCore installs its own later, and passes on the signals that are not its own. */
 void crash_install(crash_write_fn write_line);
 
+/* Returns the result of fn, or on_fault if fn calls crash_guard_escape() or, after
+ * crash_install(), accesses bad memory. For code that reads a mapped file, and holds no lock. What
+ * fn has allocated by then is lost. */
+typedef int (*crash_guard_fn)(void *user);
+int crash_guard(crash_guard_fn fn, void *user, int on_fault);
+
+/* Ends this thread's innermost crash_guard(). Returns if there is none. */
+void crash_guard_escape(void);
+
 #endif

@@ -101,9 +101,9 @@ struct proxy_options {
      * limit. */
     bool (*may_log_module_error)(void *user);
     void *may_log_module_error_user;
-    /* For policies: reads a stored resource, or returns false if it does not exist. NULL: none
-     * exists. */
-    bool (*read_resource)(void *user, const struct model_ref *ref, struct buf *out);
+    /* For policies: reads a stored resource. Returns NOT_FOUND if it does not exist, and
+ * UNAVAILABLE if the store cannot tell. NULL: none exists. */
+    enum err_code (*read_resource)(void *user, const struct model_ref *ref, struct buf *out);
     void *store_user;
     /* Returns a number that changes whenever read_resource() may change for that model_key(), or
      * read_session() if key is empty. The key of a secret without a name stands for all secrets of
@@ -114,9 +114,8 @@ struct proxy_options {
     void (*call_control)(void *user, uint64_t op, struct str args, script_state_done done,
                          void *done_user);
     void *call_control_user;
-    /* Reads a session by the hash of its secret, or returns false if it does not exist. It gets
-     * store_user. */
-    bool (*read_session)(void *user, struct str id, struct buf *out);
+    /* Reads a session by the hash of its secret, with the same results. It gets store_user. */
+    enum err_code (*read_session)(void *user, struct str id, struct buf *out);
     /* For proxy/request/caller_lease.h; set with read_session, and they get store_user too. The
      * numbers change whenever that session, or any session or credential, may have changed. */
     bool (*has_session)(void *user, struct str id);

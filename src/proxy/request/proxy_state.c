@@ -10,6 +10,14 @@ static void describe(struct proxy_failure *f)
     f->retry_after_s = 1;
 }
 
+enum proxy_action proxy_state_reject_unreadable(struct proxy_request *r)
+{
+    struct proxy_failure f = {.skip_error_handler = true};
+    describe(&f);
+    f.message = "the store cannot be read";
+    return proxy_error_fail(r, &f);
+}
+
 enum proxy_action proxy_state_reject(struct proxy_request *r)
 {
     struct proxy_failure f = {.skip_error_handler = true};

@@ -14,6 +14,8 @@ static inline bool proxy_state_is_missing(const struct proxy_request *r, const c
 
 /* Responds with 503. */
 enum proxy_action proxy_state_reject(struct proxy_request *r);
+/* The same, after a read of the store has failed. */
+enum proxy_action proxy_state_reject_unreadable(struct proxy_request *r);
 
 /* Makes a module's failure that response if its cause is ERR_UNAVAILABLE: see
  * script/modules/script_state_fault.h. */

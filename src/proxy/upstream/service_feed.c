@@ -47,7 +47,8 @@ enum err_code service_feed_apply(struct store *store, const struct engine_applie
         events->begin_reload(user);
         store_each(read, STORE_RESOURCES, STR("service\0"), STR(""), on_stored,
                    &(struct feed){events, user});
-        events->end_reload(user);
+        if (store_read_error(read, NULL) == ERR_OK) /* it removes the services that were not put */
+            events->end_reload(user);
     }
     for (size_t i = 0; extent == SOME && i < applied->key_count; i++) {
         const struct str key = applied->keys[i].key;
@@ -56,9 +57,8 @@ enum err_code service_feed_apply(struct store *store, const struct engine_applie
             continue;
         if (store_get(read, STORE_RESOURCES, key, &value))
             events->put(user, key, store_value_json(value));
-        else
+        else if (store_read_error(read, NULL) == ERR_OK)
             events->remove(user, key);
     }
-    store_read_end(read);
-    return ERR_OK;
+    return store_read_end(read, e);
 }

@@ -152,6 +152,8 @@ static enum err_code run_once(struct local *l, struct job *const *jobs, size_t n
             code = state_machine_execute(&r, &jobs[i]->proposal, &jobs[i]->outcome, e);
     if (code == ERR_OK && r.changes > 0)
         code = state_machine_end(&r, &l->keep, &l->clock, e);
+    if (store_write_error(w, NULL) != ERR_OK) /* it may have caused a rejection */
+        code = store_write_error(w, e);
     if (code != ERR_OK || r.changes == 0) {
         store_write_abort(w);
         return code;
@@ -208,7 +210,8 @@ static void run_lookup(struct local *l, struct job *j)
         (void)err_set(&e, ERR_NOT_FOUND, "no change has the id %.*s", STR_ARG(j->proposal.id));
         (void)reject(j, &e);
     }
-    store_read_end(r);
+    if (store_read_end(r, &j->outcome.result.error) != ERR_OK)
+        j->outcome.result.outcome = ENGINE_UNKNOWN;
 }
 
 /* Lookups run after the proposals, so that they see what the batch committed. */

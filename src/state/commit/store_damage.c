@@ -42,6 +42,8 @@ enum err_code store_damage_check(struct store_read *r, struct err *e)
 {
     struct err first = {0};
     each_damaged(r, store_checksum_report, &first);
+    if (store_read_error(r, e) != ERR_OK)
+        return ERR_IO;
     return first.code == ERR_OK ? ERR_OK : err_set(e, ERR_INVALID, "%s", first.msg);
 }
 
@@ -56,8 +58,7 @@ enum err_code store_damage_check_store(struct store *s, struct err *e)
             "%s. Restore a backup, or delete what is damaged with dgate-server --drop-damaged",
             found.msg);
     }
-    store_read_end(r);
-    return code;
+    return store_read_end(r, e) != ERR_OK ? ERR_IO : code;
 }
 
 struct dropping {
@@ -96,7 +97,8 @@ enum err_code store_damage_drop(struct store *s, void (*fn)(const char *label), 
         each_damaged(r, drop, &d);
         code = store_delete_range(w, STORE_META, STR("place"), STR(""), &removed, e);
     }
-    store_read_end(r);
+    if (store_read_end(r, e) != ERR_OK)
+        code = ERR_IO;
     if (code == ERR_OK)
         code = state_machine_write_format(&d.machine, e);
     if (code == ERR_OK)

@@ -100,6 +100,6 @@ void quota_cap_update(struct quota_cap *c)
         }
     }
     buf_finish(&prefix);
-    store_read_end(read);
+    store_read_close(read);
     publish(c);
 }

@@ -39,8 +39,7 @@ static bool load(void *store, struct str key, uint64_t writer, struct node_quota
     struct store_read *read = NULL;
     const bool ok =
         store_read_begin(store, &read, NULL) == ERR_OK && quota_record_load(read, key, writer, ret);
-    store_read_end(read);
-    return ok;
+    return store_read_end(read, NULL) == ERR_OK && ok;
 }
 
 void quota_store_refresh(const struct quota_store *s, struct str key)
@@ -99,7 +98,8 @@ static enum err_code write_records(const struct quota_store *s, const struct wri
         return code;
     const struct store_clock clock = store_clock_of(read);
     const struct store_usage usage = store_usage(read);
-    store_read_end(read);
+    if (store_read_end(read, e) != ERR_OK)
+        return ERR_IO;
     if (store_free_bytes(&usage, 0) < store_reserve(&usage))
         return err_set(e, ERR_NO_SPACE, "the store is nearly full");
     for (size_t i = 0; i < w->count; i++) {
@@ -305,8 +305,7 @@ static void delete_records(struct deletion *d)
     if (store_read_begin(d->s.store, &read, NULL) == ERR_OK &&
         !store_get(read, STORE_RESOURCES, buf_str(&d->resource), &value))
         store_each(read, STORE_ENTRIES, buf_str(&d->prefix), STR(""), on_first, d);
-    store_read_end(read);
-    if (d->first_revision == 0) {
+    if (store_read_end(read, NULL) != ERR_OK || d->first_revision == 0) {
         destroy_deletion(d);
         return;
     }

@@ -74,7 +74,8 @@ void quota_writer_check(struct quota_writer *w)
     if (w->is_writing || !status.has_state || store_read_begin(w->s.store, &read, NULL) != ERR_OK)
         return;
     const struct lease l = choose(w, read);
-    store_read_end(read);
+    if (store_read_end(read, NULL) != ERR_OK)
+        return;
     if (l.is_own)
         node_quotas_set_writer(w->s.table, l.number);
     if (l.is_own || !status.writable)

@@ -16,8 +16,7 @@ enum err_code lineage_read(struct store *store, struct lineage *ret, struct err 
         .hash = store_get_number(read, STR("hash")),
         .cluster = store_get(read, STORE_META, STR("cluster_id"), &id) ? str_hash(id) : 0};
     ret->has_position = log_applier_position(read, &ret->position);
-    store_read_end(read);
-    return ERR_OK;
+    return store_read_end(read, e);
 }
 
 enum err_code lineage_check_loaded(struct store *store, struct err *e)

@@ -276,7 +276,7 @@ static enum err_code apply(struct store *store, struct log_applier_batch *const 
         code = log_applier_put_position(w, &records[n - 1]->position, e);
     if (code == ERR_OK)
         code = put_last_batch(w, records[n - 1], e);
-    if (code == ERR_OK)
+    if (code == ERR_OK || store_write_error(w, NULL) != ERR_OK)
         return store_write_commit(w, e);
     store_write_abort(w);
     return code;

@@ -372,6 +372,8 @@ static void complete_by_id(struct proposal_queue *o, struct job *j, struct store
     struct engine_result *r = &j->result;
     if (revision != 0) {
         *r = (struct engine_result){.outcome = ENGINE_COMMITTED, .revision = revision};
+    } else if (store_read_error(read, &r->error) != ERR_OK) {
+        r->outcome = ENGINE_UNKNOWN;
     } else if (j->type == JOB_PROPOSAL) { /* rejected, or so old that its id is no longer stored */
         r->outcome = ENGINE_UNKNOWN;
         (void)err_set(&r->error, ERR_UNKNOWN_OUTCOME,
@@ -389,7 +391,8 @@ static void complete_sent(struct proposal_queue *o, const struct state_machine_o
 {
     struct store_read *read = NULL;
     struct err e = {0};
-    const bool readable = store_read_begin(o->store, &read, &e) == ERR_OK;
+    const uint64_t revision =
+        store_read_begin(o->store, &read, &e) == ERR_OK ? store_revision(read) : 0;
     o->in_flight = false;
     timeout_clear(&o->retry);
     ilist_for_each_safe (n, next, &o->sent) {
@@ -399,15 +402,15 @@ static void complete_sent(struct proposal_queue *o, const struct state_machine_o
             conflict_backoff_record_own(&o->backoff, j->backoff_key,
                                         j->result.outcome == ENGINE_COMMITTED);
             finish_job(o, j);
-        } else if (!readable) {
+        } else if (read == NULL || store_read_error(read, NULL) != ERR_OK) {
             expire(o, j, true);
         } else if (j->type == JOB_BARRIER) {
-            commit(o, j, store_revision(read));
+            commit(o, j, revision);
         } else {
             complete_by_id(o, j, read);
         }
     }
-    store_read_end(read);
+    store_read_close(read);
     loop_schedule(o->loop, &o->send);
 }
 
@@ -459,7 +462,8 @@ void proposal_queue_on_loaded(struct proposal_queue *o)
     if (!o->in_flight || store_read_begin(o->store, &read, NULL) != ERR_OK)
         return;
     const bool applied = log_applier_session(read, session_of(o)) >= o->number;
-    store_read_end(read);
+    if (store_read_end(read, NULL) != ERR_OK)
+        return;
     if (applied && is_last_part(o))
         complete_sent(o, NULL);
     else if (applied)

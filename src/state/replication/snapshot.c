@@ -64,7 +64,7 @@ enum err_code snapshot_writer_create(struct store *store, struct snapshot_writer
     if (code == ERR_OK) /* other nodes would take the damage for the truth */
         code = store_damage_check(read, e);
     if (code != ERR_OK) {
-        store_read_end(read);
+        store_read_close(read);
         return code;
     }
     struct snapshot_writer *w = mem_alloc(sizeof(*w));
@@ -84,7 +84,7 @@ void snapshot_writer_destroy(struct snapshot_writer *w)
 {
     if (w == NULL)
         return;
-    store_read_end(w->read);
+    store_read_close(w->read);
     compressor_destroy(w->compressor);
     buf_finish(&w->record);
     buf_finish(&w->out);
@@ -147,7 +147,7 @@ static void fill(struct snapshot_writer *w)
         if (w->from == NULL)
             w->table++;
     }
-    if (w->table == STORE_TABLE_COUNT && !w->ended) {
+    if (w->table == STORE_TABLE_COUNT && !w->ended && store_read_error(w->read, NULL) == ERR_OK) {
         if (w->recovery != 0)
             write_recovery(w);
         const bool ok = ipc_write_u8(&w->record, 0);
@@ -155,6 +155,11 @@ static void fill(struct snapshot_writer *w)
         compress(w, COMPRESSOR_END);
         w->ended = true;
     }
+}
+
+enum err_code snapshot_writer_error(const struct snapshot_writer *w, struct err *e)
+{
+    return store_read_error(w->read, e);
 }
 
 bool snapshot_writer_next(struct snapshot_writer *w, struct buf *out)

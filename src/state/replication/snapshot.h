@@ -27,6 +27,10 @@ void snapshot_writer_set_recovery(struct snapshot_writer *w, uint64_t recovery);
 /* Replaces the content of out with the next chunk. Returns false at the end. */
 bool snapshot_writer_next(struct snapshot_writer *w, struct buf *out);
 
+/* Returns the error of a failed read. The snapshot then lacks its end, and does not load. */
+enum err_code snapshot_writer_error(const struct snapshot_writer *w, struct err *e)
+    __attribute__((warn_unused_result));
+
 struct snapshot_input {
     const struct buf *chunks;
     size_t n;

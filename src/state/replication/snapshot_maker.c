@@ -61,6 +61,7 @@ static void make_chunk(void *user)
         snapshot_writer_set_recovery(m->writer, m->recovery);
     }
     m->last = !snapshot_writer_next(m->writer, &m->chunk);
+    (void)!snapshot_writer_error(m->writer, &m->error);
 }
 
 static void send(struct snapshot_maker *m);

@@ -39,10 +39,10 @@ void stage_sweep_run(struct stage_sweep *s, struct store *store, struct engine *
     store_each(read, STORE_META, STR("stage\0"), STR(""), add_part, &parts);
     const uint64_t before = s->seen;
     s->seen = str_hash(parts.stage);
-    if (parts.n > 0 && s->seen == before) {
+    if (store_read_error(read, NULL) == ERR_OK && parts.n > 0 && s->seen == before) {
         log_session_new(id);
         const struct engine_proposal p = {.id = str_of(id), .ops = parts.ops, .op_count = parts.n};
         engine_propose(engine, &p, on_removed, NULL);
     }
-    store_read_end(read);
+    store_read_close(read);
 }

@@ -25,12 +25,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/base/crash.h"
 #include "core/base/file.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/base/vec.h"
 #include "core/encryption/keyring.h"
+#include "state/store/store_check.h"
 #include "state/store/store_checksum.h"
+#include "state/store/store_cursor.h"
 #include "state/store/store_dir.h"
 #include "state/store/store_files.h"
 #include "state/store/store_payload.h"
@@ -66,8 +69,11 @@ struct store {
     pthread_mutex_t mutex; /* protects the members below */
     MDB_env *env;          /* NULL after a failed reopen */
     MDB_dbi tables[STORE_TABLE_COUNT];
-    size_t open_txns; /* open transactions */
-    int broken;       /* 0, MDB_PANIC or MDB_MAP_RESIZED: recover before the next transaction */
+    struct store_cursor_map map;
+    struct err damage; /* the first that was met */
+    bool is_stuck;     /* a write transaction could not be ended */
+    size_t open_txns;  /* open transactions */
+    int broken;        /* 0, MDB_PANIC or MDB_MAP_RESIZED: recover before the next transaction */
     struct files files;
     bool holds_page_buffers; /* of a large write */
     bool keeps_reserve;      /* set once, so the mutex is not needed */
@@ -82,6 +88,8 @@ struct store_read {
     struct store *store;
     MDB_txn *txn; /* NULL after a failed renewal */
     bool decrypts;
+    struct err *error; /* of the first failed read; owned. NULL: none */
+    struct err *sink;  /* may be NULL */
     struct {
         VEC_OF(struct str);
     } plaintexts; /* decrypted values that were handed out; owned */
@@ -93,19 +101,10 @@ struct store_write {
     size_t keys;    /* written or deleted */
     uint64_t bytes; /* of the written keys and values */
     enum store_disk_priority priority;
-    bool is_sealed;       /* it maintains the checksums */
-    enum err_code failed; /* the error of the first failed operation */
+    bool is_abandoned; /* LMDB was interrupted, so txn cannot be ended */
+    bool is_sealed;    /* it maintains the checksums */
+    struct err error;  /* of the first failed operation */
 };
-
-static MDB_val val_of(struct str s)
-{
-    /* MDB_val is not const, but LMDB does not write through it. */
-    union {
-        const char *in;
-        void *out;
-    } p = {.in = s.p != NULL ? s.p : ""};
-    return (MDB_val){.mv_size = s.len, .mv_data = p.out};
-}
 
 static struct str str_of_val(MDB_val v)
 {
@@ -137,8 +136,54 @@ static enum err_code code_of(const struct store *s, int rc)
     }
 }
 
+static bool is_damage(int rc)
+{
+    return rc == MDB_CORRUPTED || rc == MDB_PAGE_NOTFOUND || rc == MDB_CURSOR_FULL ||
+           rc == MDB_INCOMPATIBLE || rc == MDB_INVALID;
+}
+
+static enum err_code describe_damage(const struct store *s, const char *problem, struct err *e)
+{
+    return err_set(e, ERR_IO,
+                   "store %s is damaged: %s. Restore a backup, or in a cluster restart this node "
+                   "(docs/guides/operations/backup.md)",
+                   s->dir, problem);
+}
+
+/* Logs only the first damage. The mutex must not be held. */
+static enum err_code note_damage(struct store *s, const char *problem, struct err *e)
+{
+    (void)pthread_mutex_lock(&s->mutex);
+    if (s->damage.code == ERR_OK) {
+        (void)describe_damage(s, problem, &s->damage);
+        log_error("store", "%s", s->damage.msg);
+    }
+    (void)pthread_mutex_unlock(&s->mutex);
+    return describe_damage(s, problem, e);
+}
+
+bool store_is_damaged(struct store *s, struct err *e)
+{
+    (void)pthread_mutex_lock(&s->mutex);
+    const bool is_damaged = s->damage.code != ERR_OK;
+    if (is_damaged && e != NULL)
+        *e = s->damage;
+    (void)pthread_mutex_unlock(&s->mutex);
+    return is_damaged;
+}
+
+void store_clear_damage(struct store *s)
+{
+    (void)pthread_mutex_lock(&s->mutex);
+    if (!s->is_stuck)
+        s->damage.code = ERR_OK;
+    (void)pthread_mutex_unlock(&s->mutex);
+}
+
 static enum err_code fail(const struct store *s, int rc, const char *what, struct err *e)
 {
+    if (is_damage(rc))
+        return describe_damage(s, what, e);
     if (rc == MDB_MAP_FULL) {
         return err_set(
             e, ERR_NO_SPACE,
@@ -153,25 +198,29 @@ static enum err_code fail(const struct store *s, int rc, const char *what, struc
 /* Opens the tables, creating them in read-write mode, and checks the format. */
 static enum err_code open_tables(struct store *s, MDB_txn *txn, struct err *e)
 {
-    bool write = s->mode == STORE_READ_WRITE;
+    MDB_stat list = {0};
+    (void)mdb_env_stat(mdb_txn_env(txn), &list);
+    /* LMDB can miss a key on a damaged page, and must not replace it then. */
+    const bool is_complete = list.ms_entries >= STORE_TABLE_COUNT;
+    const bool write = s->mode == STORE_READ_WRITE && !is_complete;
     for (size_t i = 0; i < STORE_TABLE_COUNT; i++) {
         int rc = mdb_dbi_open(txn, TABLE_NAMES[i], write ? MDB_CREATE : 0, &s->tables[i]);
-        if (rc == MDB_NOTFOUND)
+        if (rc == MDB_NOTFOUND && !is_complete)
             return err_set(e, ERR_NOT_FOUND, "store %s has no table %s", s->dir, TABLE_NAMES[i]);
         if (rc != 0)
-            return fail(s, rc, "cannot open a table", e);
+            return fail(s, rc == MDB_NOTFOUND ? MDB_CORRUPTED : rc, "cannot open a table", e);
     }
     char number[STORE_U64_SIZE];
     store_u64_key(STORE_FORMAT_FIRST, number);
-    MDB_val key = val_of(STR("format"));
+    MDB_val key = store_cursor_val(STR("format"));
     MDB_val value = {0};
     int rc = mdb_get(txn, s->tables[STORE_META], &key, &value);
     if (rc == MDB_NOTFOUND && write) {
-        value = val_of((struct str){number, sizeof(number)});
+        value = store_cursor_val((struct str){number, sizeof(number)});
         rc = mdb_put(txn, s->tables[STORE_META], &key, &value, 0);
     }
     if (rc != 0)
-        return fail(s, rc, "cannot read its format", e);
+        return fail(s, rc == MDB_NOTFOUND ? MDB_CORRUPTED : rc, "cannot read its format", e);
     uint64_t format = store_u64_of(str_of_val(value));
     if (format >= STORE_FORMAT_FIRST && format <= STORE_FORMAT)
         return ERR_OK;
@@ -203,6 +252,8 @@ static unsigned flags_of(const struct store *s)
 static int open_path(const struct store *s, const char *path, MDB_env **env)
 {
     int rc = mdb_env_create(env);
+    if (rc == 0)
+        rc = store_cursor_catch_assertions(*env);
     if (rc == 0)
         rc = mdb_env_set_mapsize(*env, s->map_bytes);
     if (rc == 0)
@@ -276,6 +327,18 @@ static bool is_data_detached(const struct store *s)
            !store_files_is_at(s->held->fds[STORE_FILES_DATA], s->dir, "data.mdb");
 }
 
+struct opening {
+    struct store *store;
+    MDB_txn *txn;
+    struct err *error;
+};
+
+static int try_open_tables(void *user)
+{
+    const struct opening *o = user;
+    return (int)open_tables(o->store, o->txn, o->error);
+}
+
 /* Opens s->env. Leaves it unchanged on failure. */
 static enum err_code open_env(struct store *s, struct err *e)
 {
@@ -301,9 +364,12 @@ static enum err_code open_env(struct store *s, struct err *e)
         mdb_env_close(env);
         return code;
     }
-    code = open_tables(s, txn, e);
+    rc = crash_guard(try_open_tables, &(struct opening){s, txn, e}, MDB_CORRUPTED);
+    code = rc == MDB_CORRUPTED ? fail(s, rc, "cannot open a table", e) : (enum err_code)rc;
     if (code == ERR_OK) {
         rc = mdb_txn_commit(txn);
+        if (rc == 0)
+            rc = store_cursor_find_map(env, &s->map);
         code = rc == 0 ? ERR_OK : fail(s, rc, "cannot open", e);
     } else {
         mdb_txn_abort(txn);
@@ -380,9 +446,10 @@ void store_close(struct store *s)
 {
     if (s == NULL)
         return;
-    store_read_end(s->pinned);
+    store_read_close(s->pinned);
     assert(s->open_txns == 0);
-    mdb_env_close(s->env);
+    if (!s->is_stuck) /* the kernel frees the writer's lock only while that is mapped */
+        mdb_env_close(s->env);
     (void)pthread_mutex_destroy(&s->mutex);
     release(s);
 }
@@ -421,7 +488,7 @@ static bool is_encrypted(struct store *s)
     struct str record = {0};
     const bool found = store_read_begin(s, &r, NULL) == ERR_OK &&
                        store_get(r, STORE_RESOURCES, STORE_ENCRYPTION_RECORD, &record);
-    store_read_end(r);
+    store_read_close(r); /* the copy fails too */
     return found;
 }
 
@@ -471,6 +538,8 @@ static enum err_code recover(struct store *s, struct err *e)
 {
     if (s->broken == MDB_MAP_RESIZED && s->env != NULL) {
         int rc = mdb_env_set_mapsize(s->env, 0);
+        if (rc == 0)
+            rc = store_cursor_find_map(s->env, &s->map);
         if (rc != 0)
             return fail(s, rc, "cannot resize the map", e);
     } else {
@@ -515,7 +584,7 @@ static void release_page_buffers(struct store *s)
 {
     struct err e = {0};
     s->holds_page_buffers = false;
-    if (!can_reopen(s))
+    if (s->is_stuck || !can_reopen(s))
         return;
     mdb_env_close(s->env);
     s->env = NULL;
@@ -544,10 +613,14 @@ static enum err_code begin(struct store *s, unsigned flags, MDB_txn **ret, struc
         enum err_code code = enter(s, e);
         if (code != ERR_OK)
             return code;
-        int rc = mdb_txn_begin(s->env, NULL, flags, ret);
+        int rc = store_cursor_check_meta(&s->map);
+        if (rc == 0)
+            rc = mdb_txn_begin(s->env, NULL, flags, ret);
         if (rc == 0)
             return ERR_OK;
         leave(s, rc);
+        if (is_damage(rc))
+            return note_damage(s, "a meta page cannot be read", e);
         if ((rc != MDB_PANIC && rc != MDB_MAP_RESIZED) || attempt + 1 == BEGIN_ATTEMPTS)
             return fail(s, rc, "cannot begin a transaction", e);
     }
@@ -560,7 +633,7 @@ enum err_code store_read_begin(struct store *s, struct store_read **ret, struct 
     if (code != ERR_OK)
         return code;
     struct store_read *r = mem_alloc(sizeof(*r));
-    *r = (struct store_read){.store = s, .txn = txn, .decrypts = s->keys.n > 0};
+    *r = (struct store_read){.store = s, .txn = txn, .decrypts = true};
     *ret = r;
     return ERR_OK;
 }
@@ -572,80 +645,199 @@ static void free_plaintexts(struct store_read *r)
     vec_finish(&r->plaintexts);
 }
 
-enum err_code store_read_renew(struct store_read *r, struct err *e)
+static void fail_read(struct store_read *r, const struct err *e)
 {
-    free_plaintexts(r);
-    if (r->txn != NULL) {
-        mdb_txn_reset(r->txn);
-        int rc = mdb_txn_renew(r->txn);
-        if (rc == 0)
-            return ERR_OK;
-        mdb_txn_abort(r->txn);
-        r->txn = NULL;
-        leave(r->store, rc);
-    }
-    return begin(r->store, MDB_RDONLY, &r->txn, e);
+    if (r->error != NULL)
+        return;
+    r->error = mem_alloc(sizeof(*r->error));
+    *r->error = *e;
+    if (r->sink != NULL)
+        *r->sink = *e;
 }
 
-void store_read_end(struct store_read *r)
+static void reset_read(struct store_read *r)
 {
-    if (r == NULL)
-        return;
     if (r->txn != NULL) {
         mdb_txn_abort(r->txn);
         leave(r->store, 0);
     }
     free_plaintexts(r);
+    free(r->error);
+    r->txn = NULL;
+    r->error = NULL;
+}
+
+enum err_code store_read_renew(struct store_read *r, struct err *e)
+{
+    struct err why = {0};
+    reset_read(r);
+    if (begin(r->store, MDB_RDONLY, &r->txn, &why) != ERR_OK)
+        fail_read(r, &why);
+    return store_read_error(r, e);
+}
+
+enum err_code store_read_error(const struct store_read *r, struct err *e)
+{
+    return r != NULL && r->error != NULL ? err_set(e, r->error->code, "%s", r->error->msg) : ERR_OK;
+}
+
+enum err_code store_read_end(struct store_read *r, struct err *e)
+{
+    const enum err_code code = store_read_error(r, e);
+    store_read_close(r);
+    return code;
+}
+
+void store_read_set_sink(struct store_read *r, struct err *sink)
+{
+    r->sink = sink;
+}
+
+void store_read_close(struct store_read *r)
+{
+    if (r == NULL)
+        return;
+    reset_read(r);
     free(r);
 }
 
-/* Returns false if the key is absent. Corruption looks the same to the caller, so it is logged. */
-static bool get(struct store *s, MDB_txn *txn, enum store_table t, struct str key,
-                struct str *value)
+/* --- reading --- */
+
+/* A read of one table, in a snapshot or in a write transaction. */
+struct access {
+    struct store_read *read; /* NULL: it is write */
+    struct store_write *write;
+    enum store_table table;
+    struct store_cursor cursor;
+};
+
+static struct store *store_of(const struct access *a)
 {
-    if (txn == NULL || key.len == 0 || key.len > STORE_KEY_MAX)
-        return false;
-    MDB_val k = val_of(key);
-    MDB_val v = {0};
-    int rc = mdb_get(txn, s->tables[t], &k, &v);
-    if (rc != 0) {
-        if (rc != MDB_NOTFOUND)
-            log_error("store", "cannot read table %s of %s: %s", TABLE_NAMES[t], s->dir,
-                      mdb_strerror(rc));
-        return false;
+    return a->read != NULL ? a->read->store : a->write->store;
+}
+
+static bool has_failed(const struct access *a)
+{
+    return a->read != NULL ? a->read->error != NULL : a->write->error.code != ERR_OK;
+}
+
+/* Returns true for 0. Makes an error that of the transaction. */
+static bool is_found(const struct access *a, int rc)
+{
+    if (rc == 0 || rc == MDB_NOTFOUND || has_failed(a))
+        return rc == 0;
+    char what[64];
+    struct err e = {0};
+    (void)snprintf(what, sizeof(what), "cannot read table %s", TABLE_NAMES[a->table]);
+    /* LMDB rejects a transaction in which it has met damage. */
+    if (is_damage(rc) || rc == MDB_BAD_TXN)
+        (void)note_damage(store_of(a), what, &e);
+    else
+        (void)fail(store_of(a), rc, what, &e);
+    if (a->read != NULL)
+        fail_read(a->read, &e);
+    else
+        a->write->error = e;
+    return false;
+}
+
+/* Close the cursor in either case. */
+static bool open_cursor(struct access *a)
+{
+    const struct store *s = store_of(a);
+    a->cursor = (struct store_cursor){.map = &s->map,
+                                      .txn = a->read != NULL ? a->read->txn : a->write->txn,
+                                      .is_write = a->read == NULL};
+    return !has_failed(a) &&
+           is_found(a, store_cursor_open(&a->cursor, s->tables[a->table], TABLE_NAMES[a->table]));
+}
+
+/* Replaces a ciphertext with its plaintext, which r owns. */
+static bool decrypt(struct store_read *r, const struct store_payload *p, struct str *value,
+                    struct err *e)
+{
+    struct buf plain;
+    buf_init(&plain, value->len);
+    const bool ok = buf_add(&plain, p->head) &&
+                    keyring_decrypt(&r->store->keys, p->owner, p->bytes, &plain, e) == ERR_OK;
+    if (ok) {
+        value->p = buf_take(&plain, &value->len);
+        vec_push(&r->plaintexts, *value);
     }
-    *value = str_of_val(v);
+    buf_finish(&plain);
+    return ok;
+}
+
+/* Decrypts the value if necessary. Returns false if it is damaged. */
+static bool decode(struct store_read *r, enum store_table t, struct str key, struct str *value)
+{
+    struct store_payload p;
+    if (store_payload_is_malformed(t, key, *value))
+        return false;
+    if (r->store->keys.n == 0 || !store_payload_split(t, key, *value, true, &p) ||
+        keyring_id_of(p.bytes).len == 0)
+        return true;
+    struct err e = {0};
+    if (decrypt(r, &p, value, &e))
+        return true;
+    if (t != STORE_META && keyring_find(&r->store->keys, keyring_id_of(p.bytes)) != NULL)
+        return false;
+    store_payload_log_error(&p, &e);
     return true;
 }
 
-/* Returns value, or its plaintext, which r owns. */
-static struct str decrypt(struct store_read *r, enum store_table t, struct str key,
-                          struct str value)
+static bool read_value(struct access *a, struct str *ret)
 {
-    struct store_payload p;
-    struct buf plain;
-    if (!store_payload_split(t, key, value, true, &p) || keyring_id_of(p.bytes).len == 0)
-        return value;
-    struct err e = {0};
-    buf_init(&plain, value.len);
-    if (buf_add(&plain, p.head) &&
-        keyring_decrypt(&r->store->keys, p.owner, p.bytes, &plain, &e) == ERR_OK) {
-        value.p = buf_take(&plain, &value.len);
-        vec_push(&r->plaintexts, value);
-    } else {
-        store_payload_log_error(&p, &e);
-    }
-    buf_finish(&plain);
-    return value;
+    struct str value = a->cursor.value;
+    int rc = store_cursor_check_value(&a->cursor);
+    if (rc == 0 && a->read != NULL && a->read->decrypts &&
+        !decode(a->read, a->table, a->cursor.key, &value))
+        rc = MDB_CORRUPTED;
+    if (rc == 0)
+        *ret = value;
+    return is_found(a, rc);
+}
+
+/* value may be NULL. */
+static bool get(struct access *a, struct str key, struct str *value)
+{
+    if (key.len == 0 || key.len > STORE_KEY_MAX)
+        return false;
+    const bool found = open_cursor(a) && is_found(a, store_cursor_find(&a->cursor, key)) &&
+                       (value == NULL || read_value(a, value));
+    store_cursor_close(&a->cursor);
+    return found;
+}
+
+struct range {
+    struct str prefix;
+    struct str from;
+    struct str until; /* empty: no bound */
+    bool is_reverse;  /* of the whole table */
+    bool is_keys_only;
+};
+
+static bool is_in_range(const struct range *r, struct str key)
+{
+    return str_starts(key, r->prefix) && (r->until.len == 0 || str_cmp(key, r->until) < 0);
+}
+
+static void each(struct access *a, const struct range *range, store_each_fn fn, void *user)
+{
+    struct store_cursor *c = &a->cursor;
+    const struct str start = str_cmp(range->from, range->prefix) > 0 ? range->from : range->prefix;
+    struct str value = {0};
+    bool found = open_cursor(a) && is_found(a, range->is_reverse ? store_cursor_move(c, MDB_LAST)
+                                                                 : store_cursor_seek(c, start));
+    while (found && is_in_range(range, c->key) && (range->is_keys_only || read_value(a, &value)) &&
+           fn(user, c->key, value) && !has_failed(a))
+        found = is_found(a, store_cursor_move(c, range->is_reverse ? MDB_PREV : MDB_NEXT));
+    store_cursor_close(c);
 }
 
 bool store_get(struct store_read *r, enum store_table t, struct str key, struct str *value)
 {
-    if (!get(r->store, r->txn, t, key, value))
-        return false;
-    if (r->decrypts)
-        *value = decrypt(r, t, key, *value);
-    return true;
+    return get(&(struct access){.read = r, .table = t}, key, value);
 }
 
 static bool stop_at_first(void *found, struct str key, struct str value)
@@ -659,7 +851,8 @@ static bool stop_at_first(void *found, struct str key, struct str value)
 bool store_has_prefix(struct store_read *r, enum store_table t, struct str prefix)
 {
     bool found = false;
-    store_each(r, t, prefix, STR(""), stop_at_first, &found);
+    each(&(struct access){.read = r, .table = t},
+         &(struct range){.prefix = prefix, .is_keys_only = true}, stop_at_first, &found);
     return found;
 }
 
@@ -679,84 +872,42 @@ uint64_t store_format(struct store_read *r)
     return store_get_number(r, STR("format"));
 }
 
-static void log_cursor_error(const struct store *s, enum store_table t, int rc)
+void store_each(struct store_read *r, enum store_table t, struct str prefix, struct str from,
+                store_each_fn fn, void *user)
 {
-    if (rc != 0 && rc != MDB_NOTFOUND)
-        log_error("store", "cannot read table %s of %s: %s", TABLE_NAMES[t], s->dir,
-                  mdb_strerror(rc));
+    each(&(struct access){.read = r, .table = t}, &(struct range){.prefix = prefix, .from = from},
+         fn, user);
 }
 
-struct range {
-    struct str prefix;
-    struct str from;
-};
-
-static void each(const struct store *s, MDB_txn *txn, enum store_table t, const struct range *range,
-                 store_each_fn fn, void *user)
+void store_write_each(struct store_write *w, enum store_table t, struct str prefix,
+                      store_each_fn fn, void *user)
 {
-    const struct str prefix = range->prefix;
-    const struct str from = range->from;
-    MDB_cursor *c = NULL;
-    if (txn == NULL)
-        return;
-    int rc = mdb_cursor_open(txn, s->tables[t], &c);
-    if (rc == 0) {
-        struct str start = str_cmp(from, prefix) > 0 ? from : prefix;
-        MDB_val k = val_of(start);
-        MDB_val v = {0};
-        rc = mdb_cursor_get(c, &k, &v, start.len > 0 ? MDB_SET_RANGE : MDB_FIRST);
-        while (rc == 0 && str_starts(str_of_val(k), prefix) &&
-               fn(user, str_of_val(k), str_of_val(v)))
-            rc = mdb_cursor_get(c, &k, &v, MDB_NEXT);
-        mdb_cursor_close(c);
-    }
-    log_cursor_error(s, t, rc);
+    each(&(struct access){.write = w, .table = t}, &(struct range){.prefix = prefix}, fn, user);
 }
 
-struct decrypting {
+void store_each_reverse(struct store_read *r, enum store_table t, store_each_fn fn, void *user)
+{
+    each(&(struct access){.read = r, .table = t}, &(struct range){.is_reverse = true}, fn, user);
+}
+
+struct filter {
     struct store_read *read;
     enum store_table table;
     store_each_fn fn;
     void *user;
 };
 
-static bool call_decrypted(void *user, struct str key, struct str value)
+static bool call_if_malformed(void *user, struct str key, struct str value)
 {
-    const struct decrypting *d = user;
-    return d->fn(d->user, key, decrypt(d->read, d->table, key, value));
+    const struct filter *f = user;
+    return decode(f->read, f->table, key, &value) || f->fn(f->user, key, value);
 }
 
-void store_each(struct store_read *r, enum store_table t, struct str prefix, struct str from,
-                store_each_fn fn, void *user)
+void store_each_malformed(struct store_read *r, enum store_table t, store_each_fn fn, void *user)
 {
-    const struct range range = {prefix, from};
-    if (r->decrypts)
-        each(r->store, r->txn, t, &range, call_decrypted, &(struct decrypting){r, t, fn, user});
-    else
-        each(r->store, r->txn, t, &range, fn, user);
-}
-
-void store_write_each(struct store_write *w, enum store_table t, struct str prefix,
-                      store_each_fn fn, void *user)
-{
-    each(w->store, w->txn, t, &(struct range){prefix, STR("")}, fn, user);
-}
-
-void store_each_reverse(struct store_read *r, enum store_table t, store_each_fn fn, void *user)
-{
-    MDB_cursor *c = NULL;
-    if (r->txn == NULL)
-        return;
-    int rc = mdb_cursor_open(r->txn, r->store->tables[t], &c);
-    if (rc == 0) {
-        MDB_val k = {0};
-        MDB_val v = {0};
-        rc = mdb_cursor_get(c, &k, &v, MDB_LAST);
-        while (rc == 0 && fn(user, str_of_val(k), str_of_val(v)))
-            rc = mdb_cursor_get(c, &k, &v, MDB_PREV);
-        mdb_cursor_close(c);
-    }
-    log_cursor_error(r->store, t, rc);
+    const bool decrypts = store_read_set_decrypting(r, false);
+    store_each(r, t, STR(""), STR(""), call_if_malformed, &(struct filter){r, t, fn, user});
+    r->decrypts = decrypts;
 }
 
 static bool count_one(void *user, struct str key, struct str value)
@@ -768,40 +919,63 @@ static bool count_one(void *user, struct str key, struct str value)
     return true;
 }
 
+/* LMDB finds a table's numbers when it first reads the table. */
+static MDB_stat stat_of(struct access *a)
+{
+    MDB_stat stat = {0};
+    if (open_cursor(a))
+        (void)is_found(a, mdb_stat(a->cursor.txn, mdb_cursor_dbi(a->cursor.lmdb), &stat));
+    store_cursor_close(&a->cursor);
+    return stat;
+}
+
 size_t store_count(struct store_read *r, enum store_table t, struct str prefix)
 {
+    struct access a = {.read = r, .table = t};
     size_t n = 0;
-    MDB_stat all = {0};
-    if (prefix.len == 0 && r->txn != NULL && mdb_stat(r->txn, r->store->tables[t], &all) == 0)
-        return all.ms_entries;
-    each(r->store, r->txn, t, &(struct range){prefix, STR("")}, count_one, &n);
+    if (prefix.len == 0)
+        return store_has_prefix(r, t, prefix) ? stat_of(&a).ms_entries : 0;
+    each(&a, &(struct range){.prefix = prefix, .is_keys_only = true}, count_one, &n);
     return n;
 }
 
-static struct store_usage usage_of(const struct store *s, MDB_txn *txn)
+static struct store_usage usage_of(struct access *a)
 {
-    struct store_usage usage = {.max = s->map_bytes};
-    for (size_t i = 0; txn != NULL && i < STORE_TABLE_COUNT; i++) {
-        MDB_stat table = {0};
-        if (mdb_stat(txn, s->tables[i], &table) == 0) {
-            usage.tables[i] =
-                (uint64_t)table.ms_psize *
-                (table.ms_branch_pages + table.ms_leaf_pages + table.ms_overflow_pages);
-        }
-        usage.used += usage.tables[i];
+    struct store_usage usage = {.max = store_of(a)->map_bytes};
+    for (a->table = 0; a->table < STORE_TABLE_COUNT; a->table++) {
+        const MDB_stat t = stat_of(a);
+        usage.tables[a->table] =
+            (uint64_t)t.ms_psize * (t.ms_branch_pages + t.ms_leaf_pages + t.ms_overflow_pages);
+        usage.used += usage.tables[a->table];
     }
     return usage;
 }
 
 struct store_usage store_usage(struct store_read *r)
 {
-    return usage_of(r->store, r->txn);
+    return usage_of(&(struct access){.read = r});
 }
 
 struct store_usage store_write_usage(struct store_write *w)
 {
-    return usage_of(w->store, w->txn);
+    return usage_of(&(struct access){.write = w});
 }
+
+enum err_code store_verify(struct store *s, struct err *e)
+{
+    struct store_read *r = NULL;
+    struct err problem = {0};
+    int fd = -1;
+    const enum err_code code = store_read_begin(s, &r, e);
+    if (code != ERR_OK)
+        return code;
+    (void)mdb_env_get_fd(s->env, &fd);
+    const bool is_intact = store_check_live(fd, &problem) == ERR_OK;
+    store_read_close(r);
+    return is_intact ? ERR_OK : note_damage(s, problem.msg, e);
+}
+
+/* --- writing --- */
 
 /* Protects external readers, whose snapshots LMDB cannot see. Such a snapshot is of the last commit
  * or a later one, and a commit never reuses pages of the previous one. So it suffices to check
@@ -813,7 +987,7 @@ static enum err_code pin_for_external_readers(struct store *s, struct err *e)
     const bool broken = s->broken != 0; /* recovery needs all snapshots closed */
     (void)pthread_mutex_unlock(&s->mutex);
     if (s->pinned != NULL && (!has_readers || broken)) {
-        store_read_end(s->pinned);
+        store_read_close(s->pinned);
         s->pinned = NULL;
     }
     return has_readers && s->pinned == NULL ? store_read_begin(s, &s->pinned, e) : ERR_OK;
@@ -823,6 +997,8 @@ enum err_code store_write_begin(struct store *s, struct store_write **ret, struc
 {
     MDB_txn *txn = NULL;
     assert(s->mode == STORE_READ_WRITE);
+    if (s->is_stuck)
+        return describe_damage(s, "cannot write", e);
     enum err_code code = s->external_fd >= 0 ? pin_for_external_readers(s, e) : ERR_OK;
     if (code == ERR_OK)
         code = begin(s, 0, &txn, e);
@@ -837,7 +1013,12 @@ enum err_code store_write_begin(struct store *s, struct store_write **ret, struc
 
 bool store_write_get(struct store_write *w, enum store_table t, struct str key, struct str *value)
 {
-    return get(w->store, w->txn, t, key, value);
+    return get(&(struct access){.write = w, .table = t}, key, value);
+}
+
+enum err_code store_write_error(const struct store_write *w, struct err *e)
+{
+    return w->error.code != ERR_OK ? err_set(e, w->error.code, "%s", w->error.msg) : ERR_OK;
 }
 
 static enum err_code check_key(const struct store_write *w, struct str key, struct err *e)
@@ -851,10 +1032,46 @@ static enum err_code check_key(const struct store_write *w, struct str key, stru
 /* Marks the transaction as failed, because LMDB may already have changed pages. */
 static enum err_code fail_write(struct store_write *w, int rc, const char *what, struct err *e)
 {
-    enum err_code code = fail(w->store, rc, what, e);
-    if (w->failed == ERR_OK)
-        w->failed = code;
-    return code;
+    if (w->error.code == ERR_OK && is_damage(rc))
+        (void)note_damage(w->store, what, &w->error);
+    else if (w->error.code == ERR_OK)
+        (void)fail(w->store, rc, what, &w->error);
+    return store_write_error(w, e);
+}
+
+/* Runs LMDB calls that change pages. They also read pages that no cursor has checked. */
+static int modify(struct store_write *w, crash_guard_fn fn, void *user)
+{
+    enum { INTERRUPTED = -1 };
+    const int rc = w->error.code == ERR_OK ? crash_guard(fn, user, INTERRUPTED) : MDB_BAD_TXN;
+    w->is_abandoned = w->is_abandoned || rc == INTERRUPTED;
+    return rc == INTERRUPTED ? MDB_CORRUPTED : rc;
+}
+
+struct record {
+    MDB_txn *txn;
+    MDB_dbi dbi;
+    MDB_val key;
+    const struct str *value; /* NULL: delete it */
+};
+
+static int put_or_delete(void *user)
+{
+    struct record *r = user;
+    if (r->value == NULL)
+        return mdb_del(r->txn, r->dbi, &r->key, NULL);
+    MDB_val v = store_cursor_val(*r->value);
+    return mdb_put(r->txn, r->dbi, &r->key, &v, 0);
+}
+
+/* The lookup checks the page first. LMDB would copy a damaged one, and change it blindly. */
+static int write_record(struct store_write *w, enum store_table t, struct str key,
+                        const struct str *value)
+{
+    struct access a = {.write = w, .table = t};
+    (void)get(&a, key, NULL);
+    return modify(w, put_or_delete,
+                  &(struct record){w->txn, w->store->tables[t], store_cursor_val(key), value});
 }
 
 /* An empty value has no checksum, like an absent one. */
@@ -863,15 +1080,13 @@ static int update_checksum(struct store_write *w, enum store_table t, struct str
 {
     struct store_checksum_key name;
     char sum[STORE_U64_SIZE];
-    MDB_val k = val_of(store_checksum_key(t, key, &name));
-    MDB_val v = {.mv_size = sizeof(sum), .mv_data = sum};
-    const MDB_dbi meta = w->store->tables[STORE_META];
-    if (!w->is_sealed || k.mv_size == 0)
+    const struct str sum_key = store_checksum_key(t, key, &name);
+    if (!w->is_sealed || sum_key.len == 0)
         return 0;
     store_u64_key(store_checksum_of(value), sum);
     w->keys += value.len > 0;
-    const int rc =
-        value.len > 0 ? mdb_put(w->txn, meta, &k, &v, 0) : mdb_del(w->txn, meta, &k, NULL);
+    const int rc = write_record(w, STORE_META, sum_key,
+                                value.len > 0 ? &(struct str){sum, sizeof(sum)} : NULL);
     return rc == MDB_NOTFOUND ? 0 : rc;
 }
 
@@ -881,13 +1096,11 @@ enum err_code store_put(struct store_write *w, enum store_table t, struct str ke
     enum err_code code = check_key(w, key, e);
     if (code != ERR_OK)
         return code;
-    MDB_val k = val_of(key);
-    MDB_val v = val_of(value);
     w->keys++;
     w->bytes += key.len + value.len;
     int rc = update_checksum(w, t, key, value);
     if (rc == 0)
-        rc = mdb_put(w->txn, w->store->tables[t], &k, &v, 0);
+        rc = write_record(w, t, key, &value);
     return rc == 0 ? ERR_OK : fail_write(w, rc, "cannot write", e);
 }
 
@@ -909,44 +1122,48 @@ enum err_code store_delete(struct store_write *w, enum store_table t, struct str
     enum err_code code = check_key(w, key, e);
     if (code != ERR_OK)
         return code;
-    MDB_val k = val_of(key);
     w->keys++;
     int rc = update_checksum(w, t, key, STR(""));
     if (rc == 0)
-        rc = mdb_del(w->txn, w->store->tables[t], &k, NULL);
+        rc = write_record(w, t, key, NULL);
     if (rc == MDB_NOTFOUND)
         return err_set(e, ERR_NOT_FOUND, "store %s: no such key in table %s", w->store->dir,
                        TABLE_NAMES[t]);
     return rc == 0 ? ERR_OK : fail_write(w, rc, "cannot delete", e);
 }
 
+struct first_key {
+    char bytes[STORE_KEY_MAX];
+    size_t len;
+};
+
+static bool copy_key(void *user, struct str key, struct str value)
+{
+    struct first_key *first = user;
+    (void)value;
+    memcpy(first->bytes, key.p, key.len);
+    first->len = key.len;
+    return false;
+}
+
 enum err_code store_delete_range(struct store_write *w, enum store_table t, struct str prefix,
                                  struct str until, size_t *removed, struct err *e)
 {
-    MDB_cursor *c = NULL;
+    const struct range range = {.prefix = prefix, .until = until, .is_keys_only = true};
+    struct first_key first;
     size_t n = 0;
-    int rc = mdb_cursor_open(w->txn, w->store->tables[t], &c);
-    if (rc == 0) {
-        MDB_val k = val_of(prefix);
-        MDB_val v = {0};
-        rc = mdb_cursor_get(c, &k, &v, prefix.len > 0 ? MDB_SET_RANGE : MDB_FIRST);
-        while (rc == 0 && str_starts(str_of_val(k), prefix) &&
-               (until.len == 0 || str_cmp(str_of_val(k), until) < 0)) {
-            rc = update_checksum(w, t, str_of_val(k), STR(""));
-            if (rc == 0)
-                rc = mdb_cursor_del(c, 0);
-            if (rc != 0)
-                break;
-            n++;
-            rc = mdb_cursor_get(c, &k, &v, MDB_NEXT); /* after a delete, yields the following key */
-        }
-        mdb_cursor_close(c);
+    for (;; n++) {
+        first.len = 0;
+        each(&(struct access){.write = w, .table = t}, &range, copy_key, &first);
+        if (first.len == 0)
+            break;
+        const enum err_code code = store_delete(w, t, (struct str){first.bytes, first.len}, e);
+        if (code != ERR_OK)
+            return code;
     }
-    if (rc != 0 && rc != MDB_NOTFOUND)
-        return fail_write(w, rc, "cannot delete", e);
-    w->keys += n;
-    *removed = n;
-    return ERR_OK;
+    if (w->error.code == ERR_OK)
+        *removed = n;
+    return store_write_error(w, e);
 }
 
 /* Returns the descriptor of the data file, and sets *end to the offset after its last page. */
@@ -1020,11 +1237,10 @@ static bool allocate_disk(struct store_write *w)
 static void end_write(struct store_write *w, int rc)
 {
     struct store *s = w->store;
-    if (w->keys >= LARGE_WRITE_KEYS) {
-        (void)pthread_mutex_lock(&s->mutex);
-        s->holds_page_buffers = true;
-        (void)pthread_mutex_unlock(&s->mutex);
-    }
+    (void)pthread_mutex_lock(&s->mutex);
+    s->holds_page_buffers = s->holds_page_buffers || w->keys >= LARGE_WRITE_KEYS;
+    s->is_stuck = w->is_abandoned;
+    (void)pthread_mutex_unlock(&s->mutex);
     leave(s, rc);
     free(w);
 }
@@ -1037,23 +1253,28 @@ static void renew_seal(struct store_write *w)
         (void)!store_put_number(w, STORE_CHECKSUM_PREFIX, seal, NULL);
 }
 
+static int commit(void *txn)
+{
+    return mdb_txn_commit(txn);
+}
+
 enum err_code store_write_commit(struct store_write *w, struct err *e)
 {
     struct store *s = w->store;
-    if (w->is_sealed && w->failed == ERR_OK)
+    if (w->is_sealed && w->error.code == ERR_OK)
         renew_seal(w);
-    if (w->failed != ERR_OK) {
-        enum err_code failed = w->failed;
+    const enum err_code failed = store_write_error(w, e);
+    if (failed != ERR_OK) {
         store_write_abort(w);
-        return err_set(e, failed, "store %s: a write failed before the commit", s->dir);
+        return failed;
     }
     if (s->keeps_reserve && !allocate_disk(w)) {
         const enum err_code rejected = reject_for_reserve(w->priority, e);
         store_write_abort(w);
         return rejected;
     }
-    int rc = mdb_txn_commit(w->txn);
-    enum err_code code = rc == 0 ? ERR_OK : fail(s, rc, "cannot commit", e);
+    const int rc = modify(w, commit, w->txn);
+    const enum err_code code = rc == 0 ? ERR_OK : fail_write(w, rc, "cannot commit", e);
     end_write(w, rc);
     return code;
 }
@@ -1062,7 +1283,8 @@ void store_write_abort(struct store_write *w)
 {
     if (w == NULL)
         return;
-    mdb_txn_abort(w->txn);
+    if (!w->is_abandoned)
+        mdb_txn_abort(w->txn);
     end_write(w, 0);
 }
 

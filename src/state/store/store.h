@@ -59,13 +59,13 @@ void store_close(struct store *s);
 
 /* Encryption at rest (state/store/store_encryption.h). Copies the keys; call it before other
  * threads use s. Snapshots then return decrypted values, and write transactions the stored bytes. A
- * value that does not decrypt is logged and returned as it is, so it is not valid JSON. */
+ * value whose key is missing is logged and returned as it is, so it is not valid JSON. */
 typedef bool (*store_secret_fn)(struct str key, struct str text);
 void store_set_keys(struct store *s, const struct keyring *keys, store_secret_fn holds_secret);
 const struct keyring *store_keys(const struct store *s);
 /* Returns true if s has keys, and that plaintext must be encrypted. */
 bool store_holds_secret(const struct store *s, struct str key, struct str text);
-/* With false, the snapshot returns the stored bytes. Returns the previous setting. */
+/* With false, the snapshot returns the stored bytes, even of a damaged value. Returns the previous setting. */
 bool store_read_set_decrypting(struct store_read *r, bool decrypts);
 struct store *store_of_write(struct store_write *w);
 
@@ -78,21 +78,43 @@ uint64_t store_format(struct store_read *r);
 enum err_code store_copy(struct store *s, const char *dir, struct err *e)
     __attribute__((warn_unused_result));
 
+/* Returns true, and the error, if a read in this process has met damage. */
+bool store_is_damaged(struct store *s, struct err *e);
+/* For a caller that has since read the whole store without an error. */
+void store_clear_damage(struct store *s);
+
+/* Reads all used pages, while the store may be in use. Returns IO if one is damaged. */
+enum err_code store_verify(struct store *s, struct err *e) __attribute__((warn_unused_result));
+
 /* Frees the reader slots of dead processes and returns their number. Stale slots prevent the reuse
  * of every page that those processes could read. */
 size_t store_reap_readers(struct store *s);
 
-/* Begins a consistent snapshot. Data read from it is valid until store_read_end() or
- * store_read_renew(). Keep snapshots short, since they pin old pages. store_read_renew() advances
- * to the latest state; after a failure the snapshot is empty until a later renewal succeeds.
- * store_read_end() accepts NULL. */
+/* Begins a consistent snapshot. Data read from it is valid until it ends or is renewed. Keep
+ * snapshots short, since they pin old pages. store_read_renew() advances to the latest state.
+ *
+ * A read can fail. The snapshot then remembers the error, and looks empty until a renewal succeeds.
+ * So "absent" is true only if the snapshot has no error afterwards. */
 enum err_code store_read_begin(struct store *s, struct store_read **ret, struct err *e)
     __attribute__((warn_unused_result));
 enum err_code store_read_renew(struct store_read *r, struct err *e)
     __attribute__((warn_unused_result));
-void store_read_end(struct store_read *r);
 
-/* Returns false if the key is absent. */
+/* Return the snapshot's first error, which replaces the one in e. The second also ends the
+ * snapshot. r may be NULL. */
+enum err_code store_read_error(const struct store_read *r, struct err *e)
+    __attribute__((warn_unused_result));
+enum err_code store_read_end(struct store_read *r, struct err *e)
+    __attribute__((warn_unused_result));
+
+/* Ends a snapshot whose error was handled, or goes to a sink, or for whose user missing data is
+ * harmless. r may be NULL. */
+void store_read_close(struct store_read *r);
+
+/* Makes a failing read copy its error to sink, which must outlive the reads. */
+void store_read_set_sink(struct store_read *r, struct err *sink);
+
+/* Returns false if the key is absent, or the snapshot has failed. */
 bool store_get(struct store_read *r, enum store_table t, struct str key, struct str *value)
     __attribute__((warn_unused_result));
 
@@ -108,8 +130,11 @@ typedef bool (*store_each_fn)(void *user, struct str key, struct str value);
 void store_each(struct store_read *r, enum store_table t, struct str prefix, struct str from,
                 store_each_fn fn, void *user);
 
-/* Iterates over a whole table in reverse order, until fn returns false. Does not decrypt. */
+/* Iterates over a whole table in reverse order, until fn returns false. */
 void store_each_reverse(struct store_read *r, enum store_table t, store_each_fn fn, void *user);
+
+/* Calls fn for each record of ENTRIES or LOG whose value is damaged. Other reads of it fail. */
+void store_each_malformed(struct store_read *r, enum store_table t, store_each_fn fn, void *user);
 
 /* Returns true if any key starts with prefix. */
 bool store_has_prefix(struct store_read *r, enum store_table t, struct str prefix);
@@ -154,8 +179,8 @@ void store_write_set_priority(struct store_write *w, enum store_disk_priority pr
  * nothing is stored, and the code is NO_SPACE for ENOSPC or a full map, otherwise IO. Either way it
  * frees the transaction.
  *
- * After store_put(), store_delete() or store_delete_range() fails, the commit fails with the same
- * code. NOT_FOUND, and INVALID for a bad key length, do not affect the commit. */
+ * After a read or a write fails, so do all later ones and the commit. store_write_error() returns
+ * that error. NOT_FOUND, and INVALID for a bad key length, do not affect the commit. */
 enum err_code store_write_begin(struct store *s, struct store_write **ret, struct err *e)
     __attribute__((warn_unused_result));
 bool store_write_get(struct store_write *w, enum store_table t, struct str key, struct str *value)
@@ -179,6 +204,8 @@ enum err_code store_delete_range(struct store_write *w, enum store_table t, stru
 enum err_code store_write_commit(struct store_write *w, struct err *e)
     __attribute__((warn_unused_result));
 void store_write_abort(struct store_write *w);
+enum err_code store_write_error(const struct store_write *w, struct err *e)
+    __attribute__((warn_unused_result));
 
 /* Split a RESOURCES or DOCUMENTS value into its revision and its JSON. A value that is too short
  * gives 0 and an empty string. */

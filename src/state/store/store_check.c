@@ -1,5 +1,4 @@
-/* Walks the trees of the newest meta page, in LMDB file format 1 (mdb.c: MDB_meta, MDB_db,
- * MDB_page, MDB_node). A file copied during writes contains pages of later states, so the walk
+/* Walks the trees of the newest meta page. A file copied during writes contains pages of later states, so the walk
  * checks that:
  *
  * - each page has its own number and the expected type, and is not used twice or both free and
@@ -23,68 +22,18 @@
 #include "core/base/mem.h"
 #include "state/store/store.h"
 #include "state/store/store_marker.h"
-
-static const uint32_t META_MAGIC = 0xBEEFC0DE;
+#include "state/store/store_page.h"
 
 enum {
-    META_PAGES = 2,
     META_VERSION = 1,
     PAGE_SIZE_MIN = 512,
     PAGE_SIZE_MAX = 65536,
     DEPTH_MAX = 32,
-    PAGE_BRANCH = 0x01,
-    PAGE_LEAF = 0x02,
-    PAGE_OVERFLOW = 0x04,
-    PAGE_META = 0x08,
-    NODE_OVERFLOW = 0x01, /* the value is on overflow pages */
-    NODE_TABLE = 0x02,    /* the value is a struct tree */
 };
-
-/* Header of every page, except the continuation pages of an overflow value. */
-struct page_header {
-    uint64_t number;
-    uint16_t pad;
-    uint16_t flags;
-    uint16_t lower; /* end of the node offsets; on overflow pages, the page count (with upper) */
-    uint16_t upper;
-};
-
-/* In a branch node, flags holds the top bits of the child page number. */
-struct node_header {
-    uint16_t low;
-    uint16_t high;
-    uint16_t flags;
-    uint16_t key_len;
-};
-
-struct tree {
-    uint32_t page_size; /* valid only in the free list's tree */
-    uint16_t flags;
-    uint16_t depth;
-    uint64_t branch_pages;
-    uint64_t leaf_pages;
-    uint64_t overflow_pages;
-    uint64_t entries;
-    uint64_t root; /* UINT64_MAX: empty */
-};
-
-struct meta {
-    uint32_t magic;
-    uint32_t version;
-    uint64_t address;
-    uint64_t map_bytes;
-    struct tree free_list;
-    struct tree tables;
-    uint64_t last_page;
-    uint64_t txn_id;
-};
-
-static_assert(sizeof(struct page_header) == 16 && sizeof(struct node_header) == 8 &&
-                  sizeof(struct tree) == 48 && sizeof(struct meta) == 136,
-              "must match the file layout");
 
 struct check {
     int fd;
+    bool is_live; /* a writer may commit meanwhile */
     size_t page_size;
     uint64_t page_count;
     unsigned char *seen; /* one bit per page: found in a tree or in the free list */
@@ -343,8 +292,7 @@ static bool check_page(struct walk *w, uint64_t number, unsigned levels)
     unsigned char *page = mem_alloc(c->page_size);
     bool ok = read_at(c, number, 0, page, c->page_size);
     memcpy(&head, page, sizeof(head));
-    if (ok && (head.number != number || head.flags != (levels > 1 ? PAGE_BRANCH : PAGE_LEAF) ||
-               head.lower <= sizeof(head) || head.lower > head.upper || head.upper > c->page_size))
+    if (ok && !store_page_is(&head, number, levels > 1 ? PAGE_BRANCH : PAGE_LEAF, c->page_size))
         ok = corrupt(c, "page %llu is not part of table %s", (unsigned long long)number, w->name);
     ok = ok && check_nodes(w, page, levels);
     free(page);
@@ -406,13 +354,27 @@ static bool check_is_newest(struct check *c, const struct meta metas[META_PAGES]
            corrupt(c, "a meta page has a wrong transaction ID");
 }
 
+/* Reads until two results agree, since a commit may be writing one of the pages. */
+static bool read_metas(struct check *c, struct meta metas[META_PAGES])
+{
+    struct meta before[META_PAGES];
+    memset(metas, 0, sizeof(before));
+    do {
+        memcpy(before, metas, sizeof(before));
+        if (!read_meta(c, 0, &metas[0]) || !read_meta(c, 1, &metas[1]))
+            return false;
+    } while (c->is_live && memcmp(before, metas, sizeof(before)) != 0);
+    return true;
+}
+
 static bool check_file(struct check *c)
 {
     struct meta metas[META_PAGES];
-    if (!read_meta(c, 0, &metas[0]) || !read_meta(c, 1, &metas[1]))
+    if (!read_metas(c, metas))
         return false;
     const size_t chosen = metas[0].txn_id < metas[1].txn_id ? 1 : 0;
-    const bool ok = check_free_list(c, &metas[chosen]) && check_is_newest(c, metas, chosen) &&
+    const bool ok = check_free_list(c, &metas[chosen]) &&
+                    (c->is_live || check_is_newest(c, metas, chosen)) &&
                     check_tree(c, &metas[chosen].tables, TABLES, STR("of tables")) &&
                     (c->newest <= c->revision ||
                      corrupt(c, "a value has revision %llu, but the store is at revision %llu",
@@ -428,6 +390,15 @@ static bool check_tables(struct check *c, const char *dir)
         return corrupt(c, "it is empty, but the store was in use");
     return c->known_tables == c->tables || c->known_tables == STORE_TABLE_COUNT ||
            corrupt(c, "the list of tables is damaged");
+}
+
+enum err_code store_check_live(int fd, struct err *e)
+{
+    struct check c = {.fd = fd, .is_live = true, .page_size = PAGE_SIZE_MIN};
+    if (check_file(&c) &&
+        (c.known_tables == STORE_TABLE_COUNT || corrupt(&c, "the list of tables is damaged")))
+        return ERR_OK;
+    return err_set(e, ERR_IO, "%s", c.problem);
 }
 
 enum err_code store_check(const char *dir, struct err *e)

@@ -133,7 +133,8 @@ enum err_code store_checksum_seal(struct store *s, struct err *e)
         (void)store_read_set_decrypting(r, false);
         code = write_all(r, w, e);
     }
-    store_read_end(r);
+    if (store_read_end(r, e) != ERR_OK)
+        code = ERR_IO;
     if (writes && code == ERR_OK)
         return store_write_commit(w, e);
     store_write_abort(w);
@@ -188,7 +189,7 @@ static bool report_lost(void *user, struct str key, struct str value)
     const struct scan *s = user;
     (void)value;
     key = str_skip(key, s->prefix.len);
-    if (get_stored(s->read, s->table, key).len == 0)
+    if (get_stored(s->read, s->table, key).len == 0 && store_read_error(s->read, NULL) == ERR_OK)
         s->fn(s->user, s->table, key);
     return true;
 }
@@ -241,7 +242,7 @@ enum err_code store_checksum_check(struct store_read *r, enum store_table t, str
                                    struct err *e)
 {
     if (!store_checksum_is_damaged(r, t, key))
-        return ERR_OK;
+        return store_read_error(r, e);
     e->code = ERR_OK;
     store_checksum_report(e, t, key);
     return e->code;
@@ -251,5 +252,6 @@ enum err_code store_checksum_check_table(struct store_read *r, enum store_table 
 {
     e->code = ERR_OK;
     store_checksum_each_damaged(r, t, store_checksum_report, e);
+    (void)!store_read_error(r, e);
     return e->code;
 }

@@ -35,7 +35,8 @@ void store_checksum_each_damaged(struct store_read *r, enum store_table t, store
 enum { STORE_CHECKSUM_LABEL_SIZE = 160 };
 const char *store_checksum_label(struct str key, char out[STORE_CHECKSUM_LABEL_SIZE]);
 
-/* Return INTERNAL, and name the damaged record: that one, or the first of the table. */
+/* Return INTERNAL, and name the damaged record: that one, or the first of the table. Return the
+ * error of a snapshot that has failed. */
 enum err_code store_checksum_check(struct store_read *r, enum store_table t, struct str key,
                                    struct err *e) __attribute__((warn_unused_result));
 enum err_code store_checksum_check_table(struct store_read *r, enum store_table t, struct err *e)

@@ -67,8 +67,7 @@ enum err_code store_encryption_key(struct store *s, const struct keyring_key **r
     enum err_code code = store_read_begin(s, &r, e);
     if (code == ERR_OK)
         code = find_key(s, store_encryption_active(r), ret, e);
-    store_read_end(r);
-    return code;
+    return store_read_end(r, e) != ERR_OK ? ERR_IO : code;
 }
 
 static enum err_code key_of_write(struct store_write *w, const struct keyring_key **ret,
@@ -231,7 +230,8 @@ enum err_code store_encryption_check_space(struct store *s, struct err *e)
         store_each(r, scan.table, RANGES[i].prefix, STR(""), add_size, &scan);
     }
     const struct store_usage usage = store_usage(r);
-    store_read_end(r);
+    if (store_read_end(r, e) != ERR_OK)
+        return ERR_IO;
     if (store_free_bytes(&usage, PAGE_FACTOR * scan.bytes) > 0)
         return ERR_OK;
     return err_set(e, ERR_NO_SPACE,

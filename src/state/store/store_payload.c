@@ -1,6 +1,9 @@
 #include "state/store/store_payload.h"
 
+#include <string.h>
+
 #include "core/base/log.h"
+#include "core/encryption/keyring.h"
 
 #define HISTORY STR("was\0") /* state/commit/history.h */
 
@@ -22,6 +25,18 @@ bool store_payload_split(enum store_table t, struct str key, struct str value, b
         return false;
     *ret = (struct store_payload){str_slice(value, 0, head), str_skip(value, head), key};
     return true;
+}
+
+bool store_payload_is_malformed(enum store_table t, struct str key, struct str value)
+{
+    const size_t head = t == STORE_LOG       ? 0
+                        : t == STORE_ENTRIES ? 2 * STORE_U64_SIZE
+                                             : STORE_U64_SIZE;
+    struct store_payload p;
+    if (t == STORE_META || value.len <= head ||
+        memchr(value.p + head, '\0', value.len - head) == NULL)
+        return false;
+    return !store_payload_split(t, key, value, true, &p) || keyring_id_of(p.bytes).len == 0;
 }
 
 void store_payload_log_error(const struct store_payload *p, const struct err *e)

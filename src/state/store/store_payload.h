@@ -20,4 +20,8 @@ bool store_payload_split(enum store_table t, struct str key, struct str value, b
 /* Logs that the payload does not decrypt. */
 void store_payload_log_error(const struct store_payload *p, const struct err *e);
 
+/* Outside META, a value is a head and then text or a ciphertext. Returns true if its text has a NUL,
+ * as it does where a block of the file was zeroed or overwritten. */
+bool store_payload_is_malformed(enum store_table t, struct str key, struct str value);
+
 #endif

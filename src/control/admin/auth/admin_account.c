@@ -55,7 +55,7 @@ static struct model_resource *read_previous(const struct admin_request *rq,
         *revision = store_value_revision(value);
         previous = admin_lookup_decode(ref.kind, value);
     }
-    store_read_end(read);
+    store_read_close(read);
     return previous;
 }
 

@@ -185,7 +185,10 @@ static void refresh(struct admin_account_cache *a)
         a->tokens_revision = tokens;
         read_all(a, read);
     }
-    store_read_end(read);
+    if (store_read_end(read, NULL) != ERR_OK) { /* a revocation may be among the missing data */
+        a->users_revision = UINT64_MAX;
+        clear(a);
+    }
 }
 
 /* --- lookups --- */

@@ -73,7 +73,7 @@ bool admin_sso_sessions_find(const struct admin_request *rq, struct admin_sso_se
     make_id(&o->sso, cookie, key, ret->id);
     json_t *session =
         system_entries_get(read, SYSTEM_ENTRIES_CONSOLE_SESSION, str_of(ret->id), NULL);
-    store_read_end(read);
+    store_read_close(read);
     const int64_t granted_ms = json_get_int(session, "expiresAt");
     const int64_t allowed_ms = json_get_int(session, "createdAt") + o->sso.session_ms;
     ret->expires_ms = granted_ms < allowed_ms ? granted_ms : allowed_ms;
@@ -155,7 +155,7 @@ static void make_space(const struct admin_options *o, struct str author)
         evict(o, &list, prefix.len, author);
     vec_finish(&list);
     buf_finish(&prefix);
-    store_read_end(read);
+    store_read_close(read);
 }
 
 /* --- opening and closing --- */

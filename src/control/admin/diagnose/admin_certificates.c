@@ -182,7 +182,7 @@ void admin_certificates_list(struct admin_request *rq)
         return;
     json_t *args = node_gather_args(rq);
     json_t *rows = admin_certificates_describe(&rq->admin->options, read, args);
-    store_read_end(read);
+    store_read_close(read);
     json_decref(args);
     admin_response_list(rq, rows, json_array_size(rows));
 }

@@ -135,8 +135,11 @@ json_t *admin_failures_find(const struct admin_node_env *env, const json_t *args
     if (s.route.len == 0 && node_gather_covers(args, STR("")))
         add_candidates(&s, STR(""), STR(""));
     json_t *items = encode_newest(&s, (size_t)json_get_int(args, "limit"));
-    store_read_end(read);
     vec_finish(&s);
+    if (store_read_end(read, e) != ERR_OK) {
+        json_decref(items);
+        return NULL;
+    }
     return json_pack("{s:o}", "items", items);
 }
 

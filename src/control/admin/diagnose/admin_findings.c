@@ -211,7 +211,7 @@ static bool check_configuration(struct admin_request *rq, const json_t *args, st
         check_depth("admin", o->auth.x_forwarded_for_depth > 0, f);
         warn_of_library(rq);
     }
-    store_read_end(read);
+    store_read_close(read);
     return true;
 }
 

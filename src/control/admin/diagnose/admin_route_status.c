@@ -101,7 +101,7 @@ static void start(struct admin_request *rq, json_t *args, admin_node_call_reply_
             json_pack("{s:o}", "items",
                       route_health_list(rq->admin->options.node, read, args, ROUTE_HEALTH_UNKNOWN));
     }
-    store_read_end(read);
+    store_read_close(read);
     const struct admin_node_call_spec spec = {
         .name = "route-health", .args = args, .is_optional = true};
     node_gather_start(rq, &spec, local, done);
@@ -129,7 +129,7 @@ static void reply_list(struct admin_request *rq, const struct admin_node_call_re
     l.health = worst_health(rq, others);
     l.rows = json_array();
     node_gather_each(l.guards.read, args, MODEL_ROUTE, on_route, &l);
-    store_read_end(l.guards.read);
+    store_read_close(l.guards.read);
     route_guards_finish(&l.guards);
     json_decref(l.health);
     json_decref(args);
@@ -173,7 +173,7 @@ static void reply_one(struct admin_request *rq, const struct admin_node_call_res
     } else {
         admin_stored_reply_not_found(rq, &ref);
     }
-    store_read_end(l.guards.read);
+    store_read_close(l.guards.read);
     route_guards_finish(&l.guards);
     json_decref(l.health);
     model_destroy(route);

@@ -45,7 +45,10 @@ json_t *admin_service_health_find(const struct admin_node_env *env, const json_t
         return NULL;
     struct search s = {env->node, json_text_member(args, "service"), json_array()};
     node_gather_each(read, args, MODEL_SERVICE, on_service, &s);
-    store_read_end(read);
+    if (store_read_end(read, e) != ERR_OK) {
+        json_decref(s.items);
+        return NULL;
+    }
     return json_pack("{s:o}", "items", s.items);
 }
 

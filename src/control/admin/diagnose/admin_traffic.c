@@ -88,7 +88,10 @@ json_t *admin_traffic_find(const struct admin_node_env *env, const json_t *args,
     if (store_read_begin(env->store, &read, e) != ERR_OK)
         return NULL;
     select_series(&k, read, args);
-    store_read_end(read);
+    if (store_read_end(read, e) != ERR_OK) {
+        vec_finish(&k);
+        return NULL;
+    }
     json_t *periods = json_array();
     for (int64_t i = 0; i < w.count; i++) {
         struct node_history_counts c;
@@ -169,7 +172,7 @@ static void reply(struct admin_request *rq, const struct admin_node_call_result 
     if (read == NULL)
         return;
     json_t *changes = change_history_marks(read, &filter, w.first * w.step_ms);
-    store_read_end(read);
+    store_read_close(read);
     json_t *results = chosen_results(rq, others);
     json_t *points = json_array();
     for (int64_t i = 0; i < w.count; i++)

@@ -69,5 +69,5 @@ void docker_checks_run(const struct admin_request *rq, const json_t *args, struc
     if (store_read_begin(rq->admin->options.store, &c.read, &e) != ERR_OK)
         return;
     node_gather_each(c.read, args, MODEL_COLLECTION, on_collection, &c);
-    store_read_end(c.read);
+    store_read_close(c.read);
 }

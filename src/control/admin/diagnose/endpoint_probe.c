@@ -209,7 +209,7 @@ void endpoint_probe_start(struct admin_request *rq, endpoint_probe_fn done)
     node_gather_each(read, args, MODEL_SERVICE, on_service, p);
     p->ipv6 = ipv6_check_start(a->options.ipv6_resolver, read, args, on_lookup, p);
     json_decref(args);
-    store_read_end(read);
+    store_read_close(read);
     a->probes++;
     rq->probe = p;
     rq->hooks = &hooks;

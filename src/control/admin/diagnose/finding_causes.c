@@ -128,5 +128,5 @@ void finding_causes_join(struct store *store, json_t *findings)
     free(heads);
     json_decref(all);
     json_decref(c.heads);
-    store_read_end(c.read);
+    store_read_close(c.read);
 }

@@ -234,7 +234,10 @@ json_t *route_health_find(const struct admin_node_env *env, const json_t *args, 
     if (store_read_begin(env->store, &read, e) != ERR_OK)
         return NULL;
     json_t *items = route_health_list(env->node, read, args, ROUTE_HEALTH_HEALTHY);
-    store_read_end(read);
+    if (store_read_end(read, e) != ERR_OK) {
+        json_decref(items);
+        return NULL;
+    }
     node_gather_sort(items, worst_first);
     json_t *digests = digests_of(items);
     while (json_array_size(items) > SENT_MAX)

@@ -46,5 +46,5 @@ void source_objects_add(struct store *store, json_t *items)
         return;
     json_each (item, items)
         add(read, item);
-    store_read_end(read);
+    store_read_close(read);
 }

@@ -464,6 +464,6 @@ json_t *traffic_checks_run(const struct admin_node_env *env, const json_t *args,
         check_worker_deaths(&j, env);
         check_blocked_workers(&j, env);
     }
-    store_read_end(j.read);
+    store_read_close(j.read);
     return findings_encode(&j.findings);
 }

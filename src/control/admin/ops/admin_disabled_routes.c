@@ -79,7 +79,7 @@ void admin_disabled_routes_list(struct admin_request *rq)
             json_push(list, describe(&info, &ref));
         count++;
     }
-    store_read_end(read);
+    store_read_close(read);
     admin_response_list(rq, list, count);
 }
 

@@ -19,7 +19,8 @@ json_t *admin_encryption_describe(const struct admin_node_env *env, const json_t
     if (store_read_begin(admin_options_node_state(env), &read, e) != ERR_OK)
         return NULL;
     const struct keyring_id active = store_encryption_active(read);
-    store_read_end(read);
+    if (store_read_end(read, e) != ERR_OK)
+        return NULL;
     const struct keyring *keys = store_keys(admin_options_node_state(env));
     json_t *ids = json_array();
     for (size_t i = 0; i < keys->n; i++)

@@ -21,12 +21,7 @@ struct listing {
 /* Returns a snapshot of the schedule states, or NULL after responding. */
 static struct store_read *read_states(struct admin_request *rq)
 {
-    struct store_read *read = NULL;
-    struct err e = {0};
-    if (store_read_begin(admin_options_state(&rq->admin->options), &read, &e) == ERR_OK)
-        return read;
-    admin_response_err(rq, &e);
-    return NULL;
+    return admin_request_snapshot_of(rq, admin_options_state(&rq->admin->options));
 }
 
 static bool add_row(void *user, struct str key, struct str value)
@@ -54,13 +49,13 @@ void admin_schedules_list(struct admin_request *rq)
     struct store_read *read = admin_request_list_snapshot(rq, &l.page);
     l.states = read != NULL ? read_states(rq) : NULL;
     if (l.states == NULL) {
-        store_read_end(read);
+        store_read_close(read);
         return;
     }
     l.rows = json_array();
     stored_resource_each_of_kind(read, MODEL_MODULE, add_row, &l);
-    store_read_end(l.states);
-    store_read_end(read);
+    store_read_close(l.states);
+    store_read_close(read);
     admin_response_list(rq, l.rows, l.count);
 }
 
@@ -73,15 +68,15 @@ static json_t *describe(struct admin_request *rq, const struct model_ref *ref)
     json_t *row = NULL;
     struct store_read *states = read != NULL ? read_states(rq) : NULL;
     if (states == NULL) {
-        store_read_end(read);
+        store_read_close(read);
         return NULL;
     }
     buf_init(&key, STORE_KEY_MAX);
     if (stored_resource_get(read, ref, &value) && model_key(&key, ref))
         row = rq->admin->options.scheduler.describe(states, buf_str(&key), value, false);
     buf_finish(&key);
-    store_read_end(states);
-    store_read_end(read);
+    store_read_close(states);
+    store_read_close(read);
     if (row == NULL)
         admin_stored_reply_not_found(rq, ref);
     return row;

@@ -245,7 +245,8 @@ static void read_store(struct admin_backup *b)
     (void)pthread_mutex_lock(&b->read_lock);
     if (!atomic_load(&b->is_canceled) && store_read_begin(b->store, &read, &b->error) == ERR_OK) {
         write_state(b, read);
-        store_read_end(read);
+        if (store_read_end(read, &b->error) != ERR_OK)
+            err_context(&b->error, "backup failed");
     }
     (void)pthread_mutex_unlock(&b->read_lock);
 }

@@ -116,7 +116,8 @@ static void resolve_limit_key(const struct admin *a, json_t *body, struct model_
     if (json_string_length(inherited) > 0)
         json_put_shared(body, "limitKey", inherited);
     model_destroy(r);
-    store_read_end(read);
+    if (store_read_end(read, &e) != ERR_OK)
+        model_problems_add(problems, "limitKey", "cannot be looked up: %s", e.msg);
 }
 
 /* Converts a relative expiry to a timestamp. */

@@ -114,5 +114,5 @@ void admin_credential_list_get(struct admin_request *rq)
     if (read == NULL)
         return;
     reply(rq, read, &documents, &l);
-    store_read_end(read);
+    store_read_close(read);
 }

@@ -77,8 +77,7 @@ bool admin_document_are_public(const struct admin *a, struct str ns, struct str 
     if (store_read_begin(a->options.store, &read, &e) != ERR_OK)
         return false;
     const bool shown = change_visibility_is_shown(&contents, read, &document);
-    store_read_end(read);
-    return shown;
+    return store_read_end(read, NULL) == ERR_OK && shown;
 }
 
 void admin_document_list(struct admin_request *rq)
@@ -97,7 +96,7 @@ void admin_document_list(struct admin_request *rq)
     else if (is_readable(rq, read, &ref))
         admin_stored_reply_list(rq, read, buf_str(&prefix), &page);
     buf_finish(&prefix);
-    store_read_end(read);
+    store_read_close(read);
 }
 
 void admin_document_get(struct admin_request *rq)
@@ -110,7 +109,7 @@ void admin_document_get(struct admin_request *rq)
         return;
     if (is_readable(rq, read, &ref))
         admin_stored_reply(rq, read, &ref);
-    store_read_end(read);
+    store_read_close(read);
 }
 
 /* Adds the address to body and authorizes the write. Takes ownership of body, which may be NULL.

@@ -49,7 +49,7 @@ void admin_history_list(struct admin_request *rq)
         json_t *changes = change_history_page(read, &filter, &count);
         admin_response_list(rq, changes, (size_t)count);
     }
-    store_read_end(read);
+    store_read_close(read);
 }
 
 static void read_revision(const char *name, const json_t *value, json_int_t min, uint64_t *ret,

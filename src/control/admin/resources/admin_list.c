@@ -150,18 +150,17 @@ static void send_more(struct admin_list *l)
     if (x->reset_done || x->end_sent || exchange_send_space(x) == 0)
         return;
     if (store_read_begin(l->rq->admin->options.store, &read, &e) != ERR_OK) {
-        if (x->head_sent)
-            exchange_reset(x, EXCHANGE_CANCELED);
-        else
-            admin_response_err(l->rq, &e);
+        admin_response_abort(l->rq, &e);
         return;
     }
     struct chunk p = {.list = l, .read = read};
     buf_init(&p.text, CHUNK_TEXT_MAX);
     write_chunk(&p, read);
-    store_read_end(read);
-    send_chunk(x, &p);
-    if (!x->end_sent)
+    if (store_read_end(read, &e) == ERR_OK)
+        send_chunk(x, &p);
+    else
+        admin_response_abort(l->rq, &e);
+    if (e.code == ERR_OK && !x->end_sent)
         loop_schedule(l->rq->admin->options.loop, &l->task);
     buf_finish(&p.text);
 }

@@ -45,7 +45,7 @@ static void put(struct admin_request *rq, char *password)
         revision = store_value_revision(value);
         user = admin_lookup_decode(MODEL_USER, value);
     }
-    store_read_end(read);
+    store_read_close(read);
     if (user == NULL) {
         wipe_and_free(password);
         admin_stored_reply_not_found(rq, &ref);

@@ -62,7 +62,7 @@ static struct model_resource *read_stored(struct admin_request *rq, const struct
         if (r == NULL)
             admin_stored_reply_unreadable(rq, ref);
     }
-    store_read_end(read);
+    store_read_close(read);
     return r;
 }
 

@@ -36,7 +36,7 @@ static void on_promoted(void *user, const struct change_result *result)
         json_push(rq->warnings, json_text_string(str_of(result->warnings.v[i].text)));
     }
     admin_stored_reply(rq, read, &ref);
-    store_read_end(read);
+    store_read_close(read);
 }
 
 /* Returns the stored module, or NULL after responding. */
@@ -147,5 +147,5 @@ void admin_promote_run(struct admin_request *rq)
     if (read == NULL)
         return;
     promote(rq, read, &ref);
-    store_read_end(read);
+    store_read_close(read);
 }

@@ -64,7 +64,7 @@ void admin_resource_list(struct admin_request *rq)
     else
         admin_list_reply(rq, buf_str(&prefix));
     buf_finish(&prefix);
-    store_read_end(read);
+    store_read_close(read);
 }
 
 void admin_resource_get(struct admin_request *rq)
@@ -82,7 +82,7 @@ void admin_resource_get(struct admin_request *rq)
     if (read == NULL)
         return;
     admin_stored_reply(rq, read, &ref);
-    store_read_end(read);
+    store_read_close(read);
 }
 
 /* Returns the body, completed from the path and query, or NULL after responding. */

@@ -41,7 +41,7 @@ bool admin_stored_require(struct admin_request *rq, const struct model_ref *ref)
     if (read == NULL)
         return false;
     const bool exists = stored_resource_exists(read, ref);
-    store_read_end(read);
+    store_read_close(read);
     if (!exists)
         admin_stored_reply_not_found(rq, ref);
     return exists;

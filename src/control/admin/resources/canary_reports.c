@@ -105,7 +105,7 @@ static void read_stored(struct reader *r, struct store *separate)
         store_each(read, STORE_ENTRIES, buf_str(&prefix), STR(""), on_stored, r);
     buf_finish(&prefix);
     if (separate != NULL)
-        store_read_end(read);
+        store_read_close(read);
 }
 
 static json_t *encode_side(const struct verdict_side *s)

@@ -262,7 +262,7 @@ static void send_changes(struct admin_events *e, enum delivery delivery)
     if (store_read_begin(e->admin->options.store, &c.read, &why) != ERR_OK)
         return;
     store_each(c.read, STORE_LOG, STR(""), (struct str){next, sizeof(next)}, on_change, &c);
-    store_read_end(c.read);
+    store_read_close(c.read);
 }
 
 static void on_next_slice(struct timeout *t)
@@ -279,7 +279,7 @@ static uint64_t newest_revision(struct admin_request *rq)
     if (store_read_begin(rq->admin->options.store, &read, &e) != ERR_OK)
         return 0;
     const uint64_t revision = store_revision(read);
-    store_read_end(read);
+    store_read_close(read);
     return revision;
 }
 

@@ -228,7 +228,7 @@ json_t *admin_health_list(struct admin_request *rq, size_t *count)
         stored_resource_each(read, &all, on_service, &l);
     else
         stored_resource_each_of_kind(read, MODEL_SERVICE, on_service, &l);
-    store_read_end(read);
+    store_read_close(read);
     *count = l.count;
     return l.services;
 }
@@ -249,7 +249,7 @@ json_t *admin_health_get(struct admin_request *rq)
         return NULL;
     bool found = stored_resource_get(read, &ref, &value);
     struct model_resource *r = found ? admin_lookup_decode(MODEL_SERVICE, value) : NULL;
-    store_read_end(read);
+    store_read_close(read);
     json_t *health = NULL;
     if (r != NULL)
         health = admin_health_describe(rq->admin->options.node, &r->service);

@@ -116,7 +116,10 @@ void admin_info_root(struct admin_request *rq)
     if (read == NULL)
         return;
     (void)snprintf(hash, sizeof(hash), "%" PRIu64, change_hash(rq, read));
-    store_read_end(read);
+    if (store_read_end(read, NULL) != ERR_OK) {
+        admin_response_err(rq, &rq->read_error);
+        return;
+    }
     json_t *status = cluster_status(rq);
     struct http_header v[] = {
         {STR("X-DGate-Version"), str_of(rq->admin->version), HTTP_HEADER_OTHER},
@@ -233,7 +236,7 @@ void admin_info_changelog(struct admin_request *rq)
     uint64_t revision = store_revision(read);
     to_base36(change_hash(rq, read), hash);
     json_t *latest = latest_id(read);
-    store_read_end(read);
+    store_read_close(read);
     admin_response_json(rq, 200, NULL,
                         json_pack("{s:I, s:s, s:o}", "count", (json_int_t)revision, "hash", hash,
                                   "latest", latest));
@@ -249,6 +252,6 @@ void admin_info_changelog_list(struct admin_request *rq)
         return;
     size_t count = store_count(read, STORE_LOG, STR(""));
     json_t *entries = log_entries(read, page.offset, page.limit);
-    store_read_end(read);
+    store_read_close(read);
     admin_response_list(rq, entries, count);
 }

@@ -74,7 +74,7 @@ static json_t *find_unknown(const struct admin_request *rq, const struct journal
             !has_logged_elsewhere(others, f->modules.v[i]))
             json_push(unknown, json_text_string(s.name));
     }
-    store_read_end(read);
+    store_read_close(read);
     return unknown;
 }
 

@@ -321,7 +321,7 @@ static bool count_endpoints(const struct admin_options *o, const struct subject 
     if (s->is_other || store_read_begin(o->store, &read, NULL) != ERR_OK)
         return false;
     struct model_resource *r = admin_lookup_read(read, &ref);
-    store_read_end(read);
+    store_read_close(read);
     if (r == NULL)
         return false;
     json_t *health = admin_health_describe(o->node, &r->service);
@@ -465,7 +465,7 @@ void admin_metrics_reply(struct admin_request *rq, struct str first)
     if (m->series != NULL && store_read_begin(rq->admin->options.store, &read, &e) == ERR_OK) {
         add_others(m);
         store_each(read, STORE_RESOURCES, STR(""), STR(""), on_stored, m);
-        store_read_end(read);
+        store_read_close(read);
     }
     send_more(m);
 }

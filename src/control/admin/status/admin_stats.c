@@ -225,7 +225,7 @@ static bool get_page(struct admin_request *rq, struct admin_request_page *page)
     struct store_read *read = admin_request_list_snapshot(rq, page);
     if (read == NULL)
         return false;
-    store_read_end(read);
+    store_read_close(read);
     if (admin_request_param(rq, ADMIN_REQUEST_LIMIT).len == 0)
         page->limit = LIMIT_DEFAULT;
     return true;
@@ -294,7 +294,7 @@ static void reply(struct admin_request *rq, const struct named_series *s)
         json_t *list = list_kind(rq, s, read, kind, &page, &count);
         admin_response_list(rq, list, count);
     }
-    store_read_end(read);
+    store_read_close(read);
 }
 
 static void on_timeout(struct timeout *t)

@@ -133,15 +133,15 @@ static void scan_more(struct admin_request *rq)
         (x->head_sent && exchange_send_space(x) == 0))
         return;
     if (store_read_begin(admin_options_state(&rq->admin->options), &read, &e) != ERR_OK) {
-        if (x->head_sent)
-            exchange_reset(x, EXCHANGE_CANCELED);
-        else
-            admin_response_err(rq, &e);
+        admin_response_abort(rq, &e);
         return;
     }
     const struct quota_scan scan = {u->ns, wants, on_count, u, CHUNK_RECORDS};
     const bool is_last = quota_scan_run(read, &scan, &u->cursor) || u->rows.count == u->rows.limit;
-    store_read_end(read);
+    if (store_read_end(read, &e) != ERR_OK) {
+        admin_response_abort(rq, &e);
+        return;
+    }
     if (!is_last)
         loop_schedule(rq->admin->options.loop, &u->task);
     if (u->body == NULL)

@@ -42,7 +42,7 @@ static void job_destroy(struct job *j)
     j->owner->job_count--;
     ilist_remove(&j->node);
     timeout_finish(&j->timer);
-    store_read_end(j->digest.read);
+    store_read_close(j->digest.read);
     named_series_close(j->series);
     json_decref(j->query);
     free(j);
@@ -56,7 +56,13 @@ static void on_digest(struct timeout *t)
         timeout_set(t, 1);
         return;
     }
-    node_query_respond(j->owner->node_query, j->query, response);
+    struct err e = {0};
+    if (store_read_error(j->digest.read, &e) == ERR_OK) {
+        node_query_respond(j->owner->node_query, j->query, response);
+    } else {
+        json_decref(response);
+        node_query_reject(j->owner->node_query, j->query, e.msg);
+    }
     job_destroy(j);
 }
 
@@ -76,18 +82,19 @@ static void on_stats(struct timeout *t)
     const struct str ns = json_text_member(j->query, "namespace");
     struct store_read *read = NULL;
     struct err e = {0};
+    json_t *rows = NULL;
     if (store_read_begin(j->owner->local->store, &read, &e) == ERR_OK) {
         named_series_reindex(j->series);
         const bool is_delta = json_get_int(j->query, "seconds") > 0;
         const struct admin_stats_history *history =
             is_delta ? NULL : admin_get_stats_history(*j->owner->admin);
-        json_t *rows =
-            admin_stats_merge_write(j->series, history, read, (enum node_series_kind)kind, ns);
-        node_query_respond(j->owner->node_query, j->query, json_pack("{s:o}", "series", rows));
-    } else {
-        node_query_reject(j->owner->node_query, j->query, e.msg);
+        rows = admin_stats_merge_write(j->series, history, read, (enum node_series_kind)kind, ns);
     }
-    store_read_end(read);
+    if (store_read_end(read, &e) == ERR_OK && e.code == ERR_OK)
+        node_query_respond(j->owner->node_query, j->query, json_pack("{s:O}", "series", rows));
+    else
+        node_query_reject(j->owner->node_query, j->query, e.msg);
+    json_decref(rows);
     job_destroy(j);
 }
 

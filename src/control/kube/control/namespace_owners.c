@@ -165,8 +165,7 @@ static bool read_expiry(const struct namespace_owners *o, uint64_t *ret)
         return false;
     const struct store_clock clock = store_clock_of(read);
     *ret = store_clock_ms(&clock) + (uint64_t)DELETED_DAYS * MS_PER_DAY;
-    store_read_end(read);
-    return true;
+    return store_read_end(read, NULL) == ERR_OK;
 }
 
 static bool is_owner(const struct namespace_owners *o, struct str ns, struct str uid)
@@ -177,8 +176,7 @@ static bool is_owner(const struct namespace_owners *o, struct str ns, struct str
     json_t *entry = system_entries_get(read, SYSTEM_ENTRIES_NAMESPACE_OWNER, ns, NULL);
     const bool is_same = str_eq(json_text_member(entry, "uid"), uid);
     json_decref(entry);
-    store_read_end(read);
-    return is_same;
+    return store_read_end(read, NULL) != ERR_OK || is_same;
 }
 
 /* uid is that of the Namespace as the API server has it now; "": there is none. */
@@ -313,10 +311,15 @@ static void review(struct namespace_owners *o)
     struct review r = {.owners = o, .unowned = json_copy(o->uids)};
     const struct str prefix = system_key(SYSTEM_ENTRIES_NAMESPACE_OWNER, STR(""));
     store_each(read, STORE_ENTRIES, prefix, STR(""), review_entry, &r);
-    set_withheld(o, r.withheld);
-    if (!o->is_busy)
-        act(o, &r);
-    store_read_end(read);
+    if (store_read_error(read, NULL) == ERR_OK) {
+        set_withheld(o, r.withheld);
+        if (!o->is_busy)
+            act(o, &r);
+    } else {
+        model_strings_finish(&r.withheld);
+        timeout_set(&o->retry, RETRY_MS);
+    }
+    store_read_close(read);
     str_free(prefix);
     json_decref(r.unowned);
 }

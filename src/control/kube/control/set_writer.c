@@ -182,12 +182,11 @@ void set_writer_adopt(const struct set_writer *w)
 {
     struct store_read *read = NULL;
     struct err e = {0};
-    if (store_read_begin(w->options.store, &read, &e) != ERR_OK) {
-        log_error("kubernetes", "cannot read the stored resources, so none is deleted: %s", e.msg);
-        return;
-    }
-    change_set_each(read, SET, adopt_member, w->options.state);
-    store_read_end(read);
+    if (store_read_begin(w->options.store, &read, &e) == ERR_OK)
+        change_set_each(read, SET, adopt_member, w->options.state);
+    if (read == NULL || store_read_end(read, &e) != ERR_OK)
+        log_error("kubernetes", "cannot read the stored resources, so some may not be deleted: %s",
+                  e.msg);
 }
 
 static void on_retry(struct timeout *t)

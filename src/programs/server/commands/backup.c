@@ -26,7 +26,8 @@ static enum err_code read_info(const struct config *c, const char *dir, struct b
         ret->revision = store_get(r, STORE_META, STR("revision"), &value) ? store_u64_of(value) : 0;
         ret->key_id = store_encryption_active(r);
     }
-    store_read_end(r);
+    if (rc == ERR_OK)
+        rc = store_read_end(r, e);
     store_close(s);
     return rc;
 }

@@ -698,7 +698,7 @@ static enum err_code check_reload(const struct control *c, struct err *e)
         store_read_begin(c->store, &read, NULL) != ERR_OK)
         return ERR_OK;
     const enum err_code code = store_checksum_check_table(read, STORE_RESOURCES, e);
-    store_read_end(read);
+    store_read_close(read);
     return code;
 }
 

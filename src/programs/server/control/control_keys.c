@@ -26,8 +26,7 @@ static bool may_switch_now(struct control *c)
     const bool differs = strcmp(store_encryption_active(read).text, c->wanted_key.text) != 0;
     const bool is_own = c->cluster == NULL || (cluster_is_bootstrap_node(c->cluster) &&
                                                !log_applier_position(read, &position));
-    store_read_end(read);
-    return differs && is_own;
+    return store_read_end(read, NULL) == ERR_OK && differs && is_own;
 }
 
 /* A joining node does not know the active key before it has the cluster's state. */
@@ -38,9 +37,9 @@ static void update_cluster(struct control *c)
     if (c->cluster == NULL || store_read_begin(c->state.store, &read, NULL) != ERR_OK)
         return;
     const struct keyring_id active = store_encryption_active(read);
-    if (log_applier_position(read, &position))
+    const bool has_position = log_applier_position(read, &position);
+    if (store_read_end(read, NULL) == ERR_OK && has_position)
         cluster_secrets_set_key(c->cluster, &active);
-    store_read_end(read);
 }
 
 void control_keys_applied(struct control *c, const struct engine_applied *applied)

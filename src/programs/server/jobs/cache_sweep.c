@@ -27,9 +27,8 @@ static bool is_deleted_namespace(const struct sweep *s, struct str key, struct s
         store_read_begin(s->store, &read, NULL) != ERR_OK)
         return false;
     const bool exists = store_get(read, STORE_RESOURCES, key, &value);
-    store_read_end(read);
     *ns = ref.name;
-    return !exists;
+    return store_read_end(read, NULL) == ERR_OK && !exists;
 }
 
 /* A pod may miss the deletion of a Kubernetes Namespace, but not the change of its owner entry. */

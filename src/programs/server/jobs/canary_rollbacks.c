@@ -88,7 +88,10 @@ static void run_pass(struct job *j, bool may_write)
     j->needs_pass = !may_write;
     j->rollbacks = node_canaries_rollbacks(j->table);
     struct canary_reports all = canary_reports_read(&j->env, read, true);
-    store_read_end(read);
+    if (store_read_end(read, NULL) != ERR_OK) {
+        canary_reports_finish(&all);
+        return;
+    }
     json_each_member (name, report, all.stored) {
         if (!json_is_null(report) || j->state.is_separate)
             (void)node_canaries_roll_back(j->table, key_of(str_of(name)), (uint64_t)now_wall_ms());
@@ -124,9 +127,9 @@ static void follow_entry(struct job *j, struct str key, struct str name)
         return;
     if (store_get(read, STORE_ENTRIES, key, &value))
         (void)node_canaries_roll_back(j->table, key_of(name), (uint64_t)now_wall_ms());
-    else
+    else if (store_read_error(read, NULL) == ERR_OK)
         node_canaries_remove(j->table, key_of(name));
-    store_read_end(read);
+    store_read_close(read);
 }
 
 /* A module is checked at once, so that a canary which is deleted and created again starts afresh. */

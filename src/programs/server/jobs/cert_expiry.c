@@ -260,7 +260,8 @@ static void on_scan_timer(struct timeout *t)
     x->more = false;
     x->snapshot = read;
     store_each(read, STORE_RESOURCES, kinds[x->kind], buf_str(&x->next), on_resource, x);
-    store_read_end(read);
+    if (store_read_end(read, &e) != ERR_OK)
+        log_warn("tls", "cannot read certificates: %s", e.msg);
     if (!x->more) {
         buf_clear(&x->next);
         x->more = ++x->kind < ARRAY_LEN(kinds);

@@ -46,11 +46,14 @@ static void read_active(struct key_rotation *k)
     struct str value = {0};
     if (store_read_begin(k->store, &read, NULL) != ERR_OK)
         return;
-    k->active = store_encryption_active(read);
-    k->revision = store_get(read, STORE_RESOURCES, STORE_ENCRYPTION_RECORD, &value)
-                      ? store_value_revision(value)
-                      : 0;
-    store_read_end(read);
+    const struct keyring_id active = store_encryption_active(read);
+    const uint64_t revision = store_get(read, STORE_RESOURCES, STORE_ENCRYPTION_RECORD, &value)
+                                  ? store_value_revision(value)
+                                  : 0;
+    if (store_read_end(read, NULL) != ERR_OK)
+        return;
+    k->active = active;
+    k->revision = revision;
 }
 
 static void log_active(const struct key_rotation *k)

@@ -151,13 +151,15 @@ static bool load(struct listener_ports *p)
     struct store_read *read = NULL;
     struct table fresh = {0};
     struct err e = {0};
-    if (store_read_begin(p->store, &read, &e) != ERR_OK) {
+    if (store_read_begin(p->store, &read, &e) == ERR_OK) {
+        store_each(read, STORE_RESOURCES, PREFIX, STR(""), add_stored,
+                   &(struct loader){&fresh, &p->table, 0, p->config->proxy.enable_http3});
+    }
+    if (read == NULL || store_read_end(read, &e) != ERR_OK) {
         log_warn("server", "cannot read the listeners: %s", e.msg);
+        table_finish(&fresh);
         return false;
     }
-    store_each(read, STORE_RESOURCES, PREFIX, STR(""), add_stored,
-               &(struct loader){&fresh, &p->table, 0, p->config->proxy.enable_http3});
-    store_read_end(read);
     for (size_t i = 0; i < p->table.ports.n; i++) {
         const struct port *old = &p->table.ports.v[i];
         const size_t at = position(&fresh, old->number);

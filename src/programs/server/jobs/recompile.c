@@ -93,7 +93,7 @@ static void enqueue_all(struct recompile *c)
     struct err e;
     if (store_read_begin(c->store, &read, &e) == ERR_OK)
         store_each(read, STORE_RESOURCES, MODULE_KEYS, STR(""), on_stored, c);
-    store_read_end(read);
+    store_read_close(read);
 }
 
 /* Returns the stored module, or NULL if it was deleted or is up to date. */
@@ -110,7 +110,7 @@ static struct model_resource *read_module(struct recompile *c, const struct cand
         *revision = store_value_revision(value);
         r = model_decode_stored(MODEL_MODULE, store_value_json(value), &e);
     }
-    store_read_end(read);
+    store_read_close(read);
     if (r == NULL || is_outdated(r, m->any_compiler))
         return r;
     model_destroy(r);

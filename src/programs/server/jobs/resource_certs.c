@@ -150,8 +150,12 @@ static enum err_code write_texts(struct entry *w, json_t *entry, struct err *e)
         .slot = init_resources_slot(env->state.is_separate ? NULL : env->node_name, slot)};
     if (w->all->writes >= WRITES_MAX || store_read_begin(env->store, &writer.read, e) != ERR_OK)
         return ERR_UNAVAILABLE;
-    const enum err_code rc = prepare(w, entry, &writer, &item, e);
-    store_read_end(writer.read);
+    enum err_code rc = prepare(w, entry, &writer, &item, e);
+    if (store_read_end(writer.read, e) != ERR_OK) {
+        model_destroy(item.resource);
+        item.resource = NULL;
+        rc = ERR_UNAVAILABLE;
+    }
     const struct change_request request = {.items = &item,
                                            .item_count = item.resource != NULL ? 1 : 0,
                                            .meta_ops = writer.ops.v,

@@ -138,11 +138,17 @@ static void wake(struct scheduler *s)
     timeout_set(&s->timer, SOON_MS);
 }
 
+static bool has_failed(const struct view *v)
+{
+    return store_read_error(v->modules, NULL) != ERR_OK ||
+           store_read_error(v->states, NULL) != ERR_OK;
+}
+
 static void end_view(const struct view *v)
 {
     if (v->states != v->modules)
-        store_read_end(v->states);
-    store_read_end(v->modules);
+        store_read_close(v->states);
+    store_read_close(v->modules);
 }
 
 static bool begin_view(const struct scheduler *s, struct view *ret)
@@ -153,7 +159,7 @@ static bool begin_view(const struct scheduler *s, struct view *ret)
     if (!s->env.state.is_separate)
         ret->states = ret->modules;
     else if (store_read_begin(s->env.state.store, &ret->states, NULL) != ERR_OK)
-        store_read_end(ret->modules);
+        store_read_close(ret->modules);
     return ret->states != NULL;
 }
 
@@ -545,7 +551,8 @@ static void on_tick(struct timeout *t)
         ilist_remove(n);
         ilist_push(&stepped, n);
         struct step step = read_step(s, e, &view);
-        take_step(&step, now / MINUTE_MS, status.is_coordinator);
+        if (!has_failed(&view))
+            take_step(&step, now / MINUTE_MS, status.is_coordinator);
         json_decref(step.state);
     }
     for (struct ilist_node *n = ilist_pop(&stepped); n != NULL; n = ilist_pop(&stepped))
@@ -565,8 +572,11 @@ static bool read_now(struct scheduler *s, const struct model_ref *ref, struct st
     if (e == NULL || !begin_view(s, &view))
         return false;
     *ret = read_step(s, e, &view);
+    const bool is_read = !has_failed(&view);
+    if (!is_read)
+        json_decref(ret->state);
     end_view(&view);
-    return true;
+    return is_read;
 }
 
 static void start_manual(struct scheduler *s, const struct model_ref *module, const char *cron,
@@ -639,7 +649,7 @@ static void on_module_changed(struct scheduler *s, struct str key)
     } else if (store_get(read, STORE_RESOURCES, key, &value)) {
         (void)on_stored_module(s, key, value);
     }
-    store_read_end(read);
+    store_read_close(read);
     wake(s);
 }
 

@@ -88,7 +88,7 @@ static void on_timer(struct timeout *t)
     s->from = (struct str){0};
     s->bytes = 0;
     store_each(s->read, s->table, STR(""), from, check_record, s);
-    store_read_end(s->read);
+    store_read_close(s->read);
     str_free(from);
     if (s->from.len > 0)
         return;

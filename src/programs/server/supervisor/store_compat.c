@@ -43,7 +43,8 @@ enum err_code store_compat_check(const struct launch *l, uint64_t readable, stru
                      STR_ARG(buf_str(&n.names)), n.count > NAMED_MAX ? " and others" : "");
         buf_finish(&n.names);
     }
-    store_read_end(r);
+    if (store_read_end(r, e) != ERR_OK)
+        rc = ERR_IO;
     store_close(s);
     return rc;
 }

@@ -48,6 +48,7 @@ struct catalog_loader {
     uint64_t slice_end_ns; /* of the previous slice, if it left work */
     uint64_t last_revision;
     uint64_t damaged_ns; /* when the store was last found damaged; 0: it is intact */
+    bool has_gap;        /* a batch was dropped */
     struct ilist queued;
     struct ilist staged;         /* the changes whose keys are in stage */
     struct store_read *read;     /* of the current batch; NULL: there is none */
@@ -123,12 +124,14 @@ static void stage_key(const struct catalog_loader *l, struct ipc_reader *in)
     if (!read_key(in, &key, &ref))
         return;
     struct err e = {0};
-    if (store_checksum_check(l->read, STORE_RESOURCES, key, &e) != ERR_OK)
+    if (store_checksum_is_damaged(l->read, STORE_RESOURCES, key)) {
+        store_checksum_report(&e, STORE_RESOURCES, key);
         log_error("state", "%s: this worker keeps the previous version", e.msg);
-    else if (store_get(l->read, STORE_RESOURCES, key, &value))
+    } else if (store_get(l->read, STORE_RESOURCES, key, &value)) {
         put_value(l, &ref, key, value);
-    else
+    } else {
         catalog_stage_remove(l->stage, &ref);
+    }
 }
 
 static void reset_breaker(struct node_breakers *s, const struct model_ref *ref)
@@ -161,7 +164,8 @@ static void reset_breakers(const struct catalog_loader *l, const struct change *
         struct str key = {0};
         struct str value = {0};
         if (read_key(&in, &key, &ref) && (ref.kind == MODEL_ROUTE || ref.kind == MODEL_MODULE) &&
-            !store_get(l->read, STORE_RESOURCES, key, &value))
+            !store_get(l->read, STORE_RESOURCES, key, &value) &&
+            store_read_error(l->read, NULL) == ERR_OK)
             reset_breaker(s, &ref);
         (void)update_heartbeat(l);
     }
@@ -188,7 +192,7 @@ static void end_batch(struct catalog_loader *l)
         vec_push(l, (struct spent_stage){l->stage});
     l->stage = NULL;
     drop_changes(&l->staged);
-    store_read_end(l->read);
+    store_read_close(l->read);
     l->read = NULL;
 }
 
@@ -199,6 +203,14 @@ static void commit(struct catalog_loader *l)
         reset_breakers(l, container_of(n, struct change, node));
     end_batch(l);
     l->options.on_served(l->options.user, l->batch_revision);
+}
+
+/* Later changes build on this batch, so they wait until the whole store is loaded. */
+static void drop_batch(struct catalog_loader *l)
+{
+    end_batch(l);
+    l->has_gap = true;
+    l->options.on_failed(l->options.user);
 }
 
 /* Returns false if there is no snapshot. */
@@ -217,12 +229,18 @@ static bool load_step(struct catalog_loader *l)
 {
     struct change *c =
         ilist_empty(&l->queued) ? NULL : container_of(l->queued.head.next, struct change, node);
+    if (l->has_gap) {
+        drop_changes(&l->queued);
+        return false;
+    }
     if (l->read == NULL) {
         if (c == NULL || c->len > 0)
             return c != NULL && begin_batch(l, c);
         ilist_remove(&c->node);
         l->options.on_served(l->options.user, c->revision);
         free(c);
+    } else if (store_read_error(l->read, NULL) != ERR_OK) {
+        drop_batch(l);
     } else if (l->last_revision < l->batch_revision) {
         return false;
     } else if (l->stage == NULL) {
@@ -348,12 +366,21 @@ static void cancel(struct catalog_loader *l)
     l->slice_end_ns = 0;
 }
 
-/* Checks a damaged store again at most once a second. */
+static bool read_certificate(void *user, struct str key, struct str value)
+{
+    if (str_starts(key, STR("domain\0")) && str_contains(value, STR("\"acme\"")))
+        json_decref(system_entries_get(user, SYSTEM_ENTRIES_CERTIFICATE, key, NULL));
+    return true;
+}
+
+/* Reads all that a load needs, since a load cannot be undone. Checks a damaged store again at most once a second. */
 static bool is_intact(struct catalog_loader *l, struct store_read *read)
 {
     struct err e = {0};
     if (l->damaged_ns != 0 && now_mono_ns() - l->damaged_ns < NS_PER_S)
         return false;
+    store_each(read, STORE_RESOURCES, STR(""), STR(""), read_certificate, read);
+    (void)revision_of(read);
     const bool ok = store_checksum_check_table(read, STORE_RESOURCES, &e) == ERR_OK;
     if (!ok && l->damaged_ns == 0)
         log_error("state", "%s: this worker does not load the store", e.msg);
@@ -365,7 +392,7 @@ bool catalog_loader_load_all(struct catalog_loader *l)
 {
     struct store_read *read = l->options.begin_snapshot(l->options.user);
     if (read == NULL || !is_intact(l, read)) {
-        store_read_end(read);
+        store_read_close(read);
         return false;
     }
     cancel(l);
@@ -373,7 +400,10 @@ bool catalog_loader_load_all(struct catalog_loader *l)
     l->last_revision = revision_of(read);
     catalog_clear(l->options.catalog);
     store_each(read, STORE_RESOURCES, (struct str){0}, (struct str){0}, load_one, l);
+    l->has_gap = store_read_error(read, NULL) != ERR_OK;
     end_batch(l);
+    if (l->has_gap)
+        return false;
     l->options.on_served(l->options.user, l->last_revision);
     return true;
 }

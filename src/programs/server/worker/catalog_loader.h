@@ -20,6 +20,8 @@ struct catalog_loader_options {
     struct store_read *(*begin_snapshot)(void *user);
     /* Called when the catalog has reached a revision. */
     void (*on_served)(void *user, uint64_t revision);
+    /* Called when a read has failed. No change is served until catalog_loader_load_all() succeeds. */
+    void (*on_failed)(void *user);
     void *user;
 };
 
@@ -28,7 +30,7 @@ struct catalog_loader *catalog_loader_create(struct loop *loop,
 void catalog_loader_destroy(struct catalog_loader *l);
 
 /* Drops the queued changes and loads the whole store at once. Returns false, with no change, if
- * there is no snapshot. */
+ * the store cannot be read. */
 bool catalog_loader_load_all(struct catalog_loader *l) __attribute__((warn_unused_result));
 
 /* Returns the revision of the last change that was queued or loaded. */

@@ -94,14 +94,21 @@ static struct store_read *begin_snapshot(void *user)
     struct err e = {0};
     struct store_read *read = replica_snapshot(r, &e);
     if (read == NULL) {
-        log_warn("state", "%s", e.msg);
+        if (r->store == NULL || !store_is_damaged(r->store, NULL)) /* the store has logged that */
+            log_warn("state", "%s", e.msg);
     } else if (store_format(read) > STORE_FORMAT) {
-        store_read_end(read);
+        store_read_close(read);
         read = NULL;
     }
     if (read == NULL)
         timeout_set(&r->retry, STORE_RETRY_MS);
     return read;
+}
+
+static void retry_load(void *user)
+{
+    struct replica *r = user;
+    timeout_set(&r->retry, STORE_RETRY_MS);
 }
 
 static void confirm(void *user, uint64_t revision)
@@ -469,6 +476,7 @@ struct replica *replica_create(struct loop *loop, const struct replica_options *
                                                .page = r->page,
                                                .begin_snapshot = begin_snapshot,
                                                .on_served = confirm,
+                                               .on_failed = retry_load,
                                                .user = r});
     atomic_store(&r->page->applied, 0);
     atomic_store(&r->page->required, 0);
@@ -525,7 +533,7 @@ json_t *replica_system_entry(struct replica *r, enum system_entries_kind kind, s
     if (!open_store(r, NULL) || store_read_begin(r->store, &read, NULL) != ERR_OK)
         return NULL;
     json_t *value = system_entries_get(read, kind, name, NULL);
-    store_read_end(read);
+    store_read_close(read);
     return value;
 }
 
@@ -565,8 +573,10 @@ bool replica_state_sync(struct replica *r, const struct script_state_request *re
         return false;
     bool ok =
         state_reads_run(read, request->op, request->ns, request->module, request->args, out, e);
-    store_read_end(read);
-    return ok;
+    if (store_read_end(read, NULL) == ERR_OK)
+        return ok;
+    (void)err_set(e, ERR_UNAVAILABLE, "the store cannot be read");
+    return false;
 }
 
 static void read_state(struct replica *r, const struct script_state_request *request,
@@ -647,15 +657,16 @@ void replica_call(struct replica *r, uint64_t op, struct str args, script_state_
     call_control(r, &(struct call_request){.op = op, .args = args}, done, done_user);
 }
 
-bool replica_stored(struct replica *r, const struct model_ref *ref, struct buf *out)
+enum err_code replica_stored(struct replica *r, const struct model_ref *ref, struct buf *out)
 {
     struct store_read *read = NULL;
     struct str value = {0};
     struct err e = {0};
     if (!open_store(r, &e) || store_read_begin(r->store, &read, &e) != ERR_OK)
-        return false;
+        return ERR_UNAVAILABLE;
     const bool found =
         stored_resource_get(read, ref, &value) && buf_add(out, store_value_json(value));
-    store_read_end(read);
-    return found;
+    if (store_read_end(read, NULL) != ERR_OK)
+        return ERR_UNAVAILABLE;
+    return found ? ERR_OK : ERR_NOT_FOUND;
 }

@@ -81,8 +81,8 @@ uint64_t replica_callers_revision(const struct replica *r);
 void replica_call(struct replica *r, uint64_t op, struct str args, script_state_done done,
                   void *done_user);
 
-/* Appends a resource in its stored form. Returns false if it does not exist. */
-bool replica_stored(struct replica *r, const struct model_ref *ref, struct buf *out)
+/* Appends a resource in its stored form. Returns NOT_FOUND or UNAVAILABLE otherwise. */
+enum err_code replica_stored(struct replica *r, const struct model_ref *ref, struct buf *out)
     __attribute__((warn_unused_result));
 
 #endif

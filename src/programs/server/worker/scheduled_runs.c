@@ -132,8 +132,7 @@ static bool load_modules(struct modules *m, const struct run *r, struct err *e)
     }
     for (size_t i = 0; ok && i < m->n; i++)
         ok = add_imports(m, &m->v[i]->module, e) == ERR_OK;
-    store_read_end(m->read);
-    return ok;
+    return store_read_end(m->read, e) == ERR_OK && ok;
 }
 
 static void finish_modules(struct modules *m)

@@ -93,6 +93,6 @@ uint64_t shared_reader_revision(struct shared_reader *s)
 {
     struct err e;
     if (s->turn != loop_turns(s->loop))
-        store_read_end(shared_reader_snapshot(s, &e));
+        store_read_close(shared_reader_snapshot(s, &e));
     return s->revision;
 }

@@ -29,7 +29,7 @@ static bool may_log_module_error(void *user)
     return module_log_admit_failure(&w->lines, loop_now_ms(w->loop));
 }
 
-static bool read_stored(void *user, const struct model_ref *ref, struct buf *out)
+static enum err_code read_stored(void *user, const struct model_ref *ref, struct buf *out)
 {
     const struct worker *w = user;
     return replica_stored(w->replica, ref, out);
@@ -48,16 +48,17 @@ static void call_control(void *user, uint64_t op, struct str args, script_state_
     replica_call(w->replica, op, args, done, done_user);
 }
 
-static bool read_session(void *user, struct str id, struct buf *out)
+static enum err_code read_session(void *user, struct str id, struct buf *out)
 {
     const struct worker *w = user;
     struct store_read *read = replica_state_snapshot(w->replica, NULL);
     json_t *session =
         read != NULL ? system_entries_get(read, SYSTEM_ENTRIES_OIDC_SESSION, id, NULL) : NULL;
-    store_read_end(read);
     const bool found = session != NULL && json_text_write(out, session);
     json_decref(session);
-    return found;
+    if (read == NULL || store_read_end(read, NULL) != ERR_OK)
+        return ERR_UNAVAILABLE;
+    return found ? ERR_OK : ERR_NOT_FOUND;
 }
 
 /* An expired session counts until the sweep deletes it. */
@@ -71,8 +72,7 @@ static bool has_session(void *user, struct str id)
     const bool found = read != NULL && system_entries_key(&key, SYSTEM_ENTRIES_OIDC_SESSION, id) &&
                        store_get(read, STORE_ENTRIES, buf_str(&key), &value);
     buf_finish(&key);
-    store_read_end(read);
-    return found;
+    return store_read_end(read, NULL) == ERR_OK && found;
 }
 
 static uint64_t session_revision(void *user, struct str id)

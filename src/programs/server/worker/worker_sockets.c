@@ -46,8 +46,7 @@ static bool is_closed_on_any_node(const struct worker *w, uint16_t port)
     if (system_entries_key(&prefix, SYSTEM_ENTRIES_INIT_HASH, STR("")))
         store_each(read, STORE_ENTRIES, buf_str(&prefix), STR(""), on_node, &s);
     buf_finish(&prefix);
-    store_read_end(read);
-    return s.is_found;
+    return store_read_end(read, NULL) != ERR_OK || s.is_found;
 }
 
 static bool trusts_proxy_protocol(const struct worker *w, uint16_t port)

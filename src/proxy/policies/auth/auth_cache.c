@@ -36,6 +36,7 @@ struct entry {
 };
 
 struct auth_cache {
+    const struct proxy_request *failed; /* whose read has failed; only compared */
     struct hmap entries;
     struct fair_pool pool;
     struct buf key; /* scratch space */
@@ -105,6 +106,19 @@ static struct entry *replace(const struct proxy_request *r, struct entry *old, s
 
 /* --- credentials and secrets --- */
 
+void auth_cache_note_failure(const struct proxy_request *r)
+{
+    cache_of(r)->failed = r;
+}
+
+bool auth_cache_take_failure(const struct proxy_request *r)
+{
+    struct auth_cache *c = cache_of(r);
+    const bool has_failed = c->failed == r;
+    c->failed = NULL;
+    return has_failed;
+}
+
 static struct str read_data(const struct proxy_request *r, enum model_kind kind,
                             struct str collection, struct str name)
 {
@@ -125,7 +139,10 @@ static struct str read_data(const struct proxy_request *r, enum model_kind kind,
     struct buf stored;
     struct str data = STR("");
     buf_init(&stored, DOCUMENT_MAX);
-    if (o->read_resource(o->store_user, &ref, &stored)) {
+    const enum err_code code = o->read_resource(o->store_user, &ref, &stored);
+    if (code == ERR_UNAVAILABLE)
+        auth_cache_note_failure(r);
+    if (code == ERR_OK) {
         m = replace(r, m, key, json_view_find(buf_str(&stored), STR("data")));
         m->revision = revision;
         data = (struct str){m->bytes, m->data_len};

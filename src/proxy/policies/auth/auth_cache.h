@@ -19,6 +19,10 @@ void auth_cache_destroy(struct auth_cache *c);
 struct str auth_cache_credential(const struct proxy_request *r, struct str id);
 struct str auth_cache_secret(const struct proxy_request *r, struct str name);
 
+/* The second returns true, once, if a lookup for r was empty because the store cannot be read. */
+void auth_cache_note_failure(const struct proxy_request *r);
+bool auth_cache_take_failure(const struct proxy_request *r);
+
 /* Returns a number that changes whenever auth_cache_credential() may change. */
 uint64_t auth_cache_credential_revision(const struct proxy_request *r, struct str id);
 

@@ -1,10 +1,12 @@
 #include "proxy/policies/auth/authenticator.h"
 
 #include "core/credentials/password_verifier.h"
+#include "proxy/policies/auth/auth_cache.h"
 #include "proxy/policies/auth/auth_state.h"
 #include "proxy/policy_api/policy_caller.h"
 #include "proxy/request/downstream/proxy_limits.h"
 #include "proxy/request/proxy_error.h"
+#include "proxy/request/proxy_state.h"
 
 enum proxy_action authenticator_admit(struct proxy_request *r, struct policy_caller *caller)
 {
@@ -22,6 +24,8 @@ enum proxy_action authenticator_reject_token(struct proxy_request *r, enum proxy
                               .message = text,
                               .challenge = str_of(auth_state_config(r)->challenge),
                               .skip_error_handler = true};
+    if (auth_cache_take_failure(r))
+        return proxy_state_reject_unreadable(r);
     if (error != NULL && !arena_printf(&r->down->arena, &f.challenge, "%s, error=\"%s\"",
                                        auth_state_config(r)->challenge, error))
         return proxy_error_out_of_memory(r);

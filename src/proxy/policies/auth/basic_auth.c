@@ -23,6 +23,7 @@
 #include "proxy/policy_api/policy_caller.h"
 #include "proxy/request/client_ip.h"
 #include "proxy/request/proxy_error.h"
+#include "proxy/request/proxy_state.h"
 
 enum { KEY_ATTEMPTS = 'f', KEY_FAILURES = 'F', BUSY_RETRY_AFTER_S = 1 };
 
@@ -199,6 +200,8 @@ static enum proxy_action check_password(struct proxy_request *r, struct basic_au
     if (!arena_printf(&r->down->arena, &id, CREDENTIAL_USER "%.*s", STR_ARG(credential->text)))
         return proxy_error_out_of_memory(r);
     const struct str data = credential->text.len > 0 ? auth_cache_credential(r, id) : STR("");
+    if (auth_cache_take_failure(r))
+        return proxy_state_reject_unreadable(r);
     const struct str value = json_view_find(data, STR("password"));
     char *space = arena_alloc(&r->down->arena, value.len + 1);
     if (space == NULL)

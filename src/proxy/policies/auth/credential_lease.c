@@ -33,7 +33,8 @@ const char *credential_lease_check(struct proxy_request *r)
         return NULL;
     const struct str data = auth_cache_credential(r, id);
     if (data.len == 0)
-        return "the credential was revoked";
+        return auth_cache_take_failure(r) ? "the credential cannot be read"
+                                          : "the credential was revoked";
     if (is_replaced(r, data))
         return "the credential was replaced";
     struct policy_caller *c =

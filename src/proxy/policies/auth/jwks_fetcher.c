@@ -222,7 +222,7 @@ static void load(struct key_set *s)
         return;
     json_t *stored =
         system_entries_get(read, SYSTEM_ENTRIES_JWKS, credential_id(str_of(s->source), name), NULL);
-    store_read_end(read);
+    store_read_close(read);
     s->keys = jwks_trim(stored, NULL);
     s->fetched_ms = json_get_int(stored, "fetchedAt");
     if (json_object_get(stored, "provider") != NULL)

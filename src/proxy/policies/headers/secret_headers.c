@@ -69,8 +69,10 @@ static enum proxy_action add_header(struct proxy_request *r, const json_t *entry
     struct buf stored;
     json_t *json = NULL;
     buf_init(&stored, STORED_MAX);
-    if (o->read_resource == NULL || !o->read_resource(o->store_user, &ref, &stored)) {
-        action = reject(r, ref.name, "does not exist");
+    const enum err_code code =
+        o->read_resource != NULL ? o->read_resource(o->store_user, &ref, &stored) : ERR_NOT_FOUND;
+    if (code != ERR_OK) {
+        action = reject(r, ref.name, code == ERR_NOT_FOUND ? "does not exist" : "cannot be read");
     } else if (!headers_schema_secret_value(policy_caller_read_secret(buf_str(&stored), &json),
                                             &value)) {
         action = reject(r, ref.name, HEADERS_SCHEMA_BAD_SECRET);

@@ -50,7 +50,7 @@ bool oidc_client_auth_add(const struct proxy_request *r, const struct oidc_confi
     struct str secret = {0};
     buf_init(&stored, SECRET_MAX);
     if (l->secret.len > 0 && o->read_resource != NULL &&
-        o->read_resource(o->store_user, &ref, &stored))
+        o->read_resource(o->store_user, &ref, &stored) == ERR_OK)
         secret = policy_caller_read_secret(buf_str(&stored), &json);
     const bool fits = (l->secret.len == 0 || secret.len > 0) &&
                       oidc_client_auth_write(id, secret, provider, form, authorization);

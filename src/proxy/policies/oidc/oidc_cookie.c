@@ -97,9 +97,12 @@ static bool read(const struct proxy_request *r, const struct oidc_config *l, str
     char id[CREDENTIAL_ID_SIZE];
     struct buf text;
     buf_init(&text, SESSION_MAX);
-    const bool found = o->read_session != NULL &&
-                       o->read_session(o->store_user, credential_id(secret, id), &text) &&
-                       oidc_session_read(ret, l, buf_str(&text), now_wall_ms());
+    const enum err_code code =
+        o->read_session != NULL ? o->read_session(o->store_user, credential_id(secret, id), &text)
+                                : ERR_NOT_FOUND;
+    const bool found = code == ERR_OK && oidc_session_read(ret, l, buf_str(&text), now_wall_ms());
+    if (code == ERR_UNAVAILABLE)
+        auth_cache_note_failure(r);
     buf_finish(&text);
     return found;
 }

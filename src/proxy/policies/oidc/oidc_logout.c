@@ -2,6 +2,7 @@
 
 #include "core/codec/json/json.h"
 #include "core/codec/url.h"
+#include "proxy/policies/auth/auth_cache.h"
 #include "proxy/policies/auth/browser_request.h"
 #include "proxy/policies/oidc/oidc_cookie.h"
 #include "proxy/policies/oidc/oidc_flow.h"
@@ -10,6 +11,7 @@
 #include "proxy/policies/oidc/oidc_session.h"
 #include "proxy/request/client_ip.h"
 #include "proxy/request/proxy_error.h"
+#include "proxy/request/proxy_state.h"
 
 enum { HINT_IN_URL_MAX = 4096 }; /* servers commonly accept request lines of 8 KiB */
 
@@ -116,7 +118,7 @@ enum proxy_action oidc_logout_begin(struct proxy_request *r)
     struct oidc_session s;
     l->run = log_out;
     if (!oidc_cookie_find(r, l->policy, &s, &l->secret))
-        return log_out(r);
+        return auth_cache_take_failure(r) ? proxy_state_reject_unreadable(r) : log_out(r);
     const bool fits = arena_copy(&r->down->arena, s.id_token, &l->id_token);
     oidc_session_finish(&s);
     if (!fits)

@@ -7,6 +7,7 @@
 #include "config/model/policies/policies.h"
 #include "core/base/mem.h"
 #include "core/codec/http/cookie.h"
+#include "proxy/policies/auth/auth_cache.h"
 #include "proxy/policies/auth/auth_state.h"
 #include "proxy/policies/auth/authenticator.h"
 #include "proxy/policies/auth/browser_request.h"
@@ -93,6 +94,8 @@ static enum proxy_action check_session(struct proxy_request *r, struct session_c
         proxy_request_timer_clear(r);
     if (is_due)
         caller = oidc_cookie_caller(r, NULL);
+    if (caller == NULL && auth_cache_take_failure(r))
+        return proxy_state_reject_unreadable(r);
     if (caller != NULL)
         caller_lease_begin(&r->proxy->caller_leases, &r->caller_lease, oidc_cookie_check_lease);
     else if (chosen_caller_exists(r))

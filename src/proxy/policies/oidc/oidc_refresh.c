@@ -157,7 +157,7 @@ static json_t *read_session(const struct token_refresh *n, uint64_t *revision)
         return NULL;
     json_t *session =
         system_entries_get(read, SYSTEM_ENTRIES_OIDC_SESSION, str_of(n->name), revision);
-    store_read_end(read);
+    store_read_close(read);
     return session;
 }
 

@@ -110,7 +110,8 @@ static void build(struct oidc_session_quota *q)
     q->is_built = true;
     vec_finish(&list);
     buf_finish(&prefix);
-    store_read_end(read);
+    if (store_read_end(read, NULL) != ERR_OK)
+        clear(q);
 }
 
 static void on_deleted(void *user, const struct engine_result *result)
@@ -181,7 +182,8 @@ static void update(struct oidc_session_quota *q, struct str key, struct str name
     }
     if (store_get(read, STORE_ENTRIES, key, &value))
         add(q, name, value);
-    store_read_end(read);
+    if (store_read_end(read, NULL) != ERR_OK)
+        clear(q);
 }
 
 void oidc_session_quota_applied(struct oidc_session_quota *q, const struct engine_applied *applied)

@@ -92,8 +92,7 @@ static void forget_if_deleted(struct quota_job *j, struct str key)
         store_read_begin(j->s.store, &read, NULL) != ERR_OK)
         return;
     const bool exists = store_get(read, STORE_RESOURCES, key, &value);
-    store_read_end(read);
-    if (!exists) {
+    if (store_read_end(read, NULL) == ERR_OK && !exists) {
         quota_store_delete_namespace(&j->s, ref.name, key);
         quota_cap_forget(&j->cap, ref.name);
     }

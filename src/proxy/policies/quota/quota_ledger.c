@@ -37,8 +37,7 @@ static bool load(void *user, struct str key, uint64_t writer, struct node_quotas
         return true;
     struct store_read *read = env->snapshot(env->user);
     const bool ok = read != NULL && quota_record_load(read, key, writer, ret);
-    store_read_end(read);
-    return ok;
+    return store_read_end(read, NULL) == ERR_OK && ok;
 }
 
 static struct str write_group_id(char out[QUOTA_RECORD_ID_MAX], struct str group)

@@ -142,8 +142,7 @@ static bool is_out_of_date(const struct apply *a, const struct change_result *re
     if (result->error.code != ERR_INVALID || store_read_begin(a->store, &read, &e) != ERR_OK)
         return false;
     const bool moved = store_revision(read) != a->revision;
-    store_read_end(read);
-    return moved;
+    return store_read_end(read, NULL) == ERR_OK && moved;
 }
 
 static void on_changed(void *user, const struct change_result *result)
@@ -340,7 +339,8 @@ static void build_plan(void *user)
                       CHANGE_MEMORY_MAX);
     }
     a->set_revision = change_set_revision(d->read, a->request.set);
-    store_read_end(d->read);
+    if (store_read_end(d->read, &a->rejection) != ERR_OK)
+        a->planned = false;
 }
 
 static void on_planned(void *user, bool is_closed)

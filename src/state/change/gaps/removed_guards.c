@@ -41,9 +41,10 @@ json_t *removed_guards_snapshot(struct store *store)
     json_t *texts = json_object();
     if (store_read_begin(store, &read, &e) == ERR_OK)
         store_each(read, STORE_RESOURCES, STR(""), STR(""), copy_text, texts);
-    else
+    if (read == NULL || store_read_end(read, &e) != ERR_OK) {
         log_warn("state", "cannot compare the guards: %s", e.msg);
-    store_read_end(read);
+        (void)json_object_clear(texts);
+    }
     return texts;
 }
 

@@ -85,8 +85,7 @@ static json_t *find_behind(const struct apply_barrier *w, uint64_t revision)
         return NULL;
     l.behind = json_array();
     replicated_engine_each_node(w->in.engine, check_node, &l);
-    store_read_end(l.read);
-    if (l.has_self)
+    if (store_read_end(l.read, NULL) == ERR_OK && l.has_self)
         return l.behind;
     json_decref(l.behind);
     return NULL;

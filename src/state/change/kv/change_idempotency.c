@@ -82,8 +82,9 @@ enum err_code change_idempotency_record(struct change_idempotency_record *n, str
     const struct store_clock clock = store_clock_of(read);
     json_t *existing = system_entries_get(read, SYSTEM_ENTRIES_IDEMPOTENCY,
                                           str_of(idempotency->name), &n->revision);
-    store_read_end(read);
     json_decref(existing);
+    if (store_read_end(read, e) != ERR_OK)
+        return e->code;
     if (existing != NULL)
         return err_set(e, ERR_CHANGED, "this change was already applied");
     json_t *record = describe(idempotency, result, revision);

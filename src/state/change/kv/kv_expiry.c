@@ -157,7 +157,7 @@ static bool scan_step(struct kv_expiry *s)
     s->cursor = NULL;
     s->scanned = 0;
     store_each(read, STORE_ENTRIES, STR(""), start, check_entry, s);
-    store_read_end(read);
+    store_read_close(read);
     free(from);
     return true;
 }

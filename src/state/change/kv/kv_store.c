@@ -276,7 +276,10 @@ json_t *kv_store_usage(struct kv_store *s, struct str ns, struct err *e)
         u = kv_usage_get(&s->usages, read, ns);
         u->recounted_ms = now_ms;
     }
-    store_read_end(read);
+    if (store_read_end(read, e) != ERR_OK) {
+        kv_usage_invalidate(&s->usages, ns);
+        return NULL;
+    }
     return kv_store_describe_usage(o, u->entries, u->bytes);
 }
 
@@ -344,11 +347,15 @@ static void try_batch(struct slot *t)
     }
     const bool exists = guard_namespace(t, read, &e);
     const bool must_write = exists && apply_batch(t, read);
-    store_read_end(read);
-    if (must_write)
+    if (store_read_end(read, &e) != ERR_OK) {
+        drop_deltas(t);
+        kv_usage_invalidate(&t->owner->usages, slot_ns(t));
+        complete(t, &e);
+    } else if (must_write) {
         propose(t);
-    else if (t->is_current || !engine_barrier(t->owner->engine, on_current, t))
+    } else if (t->is_current || !engine_barrier(t->owner->engine, on_current, t)) {
         complete(t, exists ? NULL : &e);
+    }
 }
 
 static void begin(struct slot *t)
@@ -435,7 +442,7 @@ static struct store_clock read_clock(struct store *store)
     if (store_read_begin(store, &read, NULL) != ERR_OK)
         return (struct store_clock){.ahead_ms = now_wall_ms() - now_boot_ms()};
     const struct store_clock c = store_clock_of(read);
-    store_read_end(read);
+    store_read_close(read);
     return c;
 }
 
@@ -493,7 +500,7 @@ static void count_remote_write(struct kv_store *s, struct str key)
     kv_usage_add_remote(&s->usages, kv_value_key_ns(key), (int64_t)bytes);
     if (found && kv_value_expires(value) != 0)
         kv_expiry_schedule(s->sweep, kv_value_expires(value));
-    store_read_end(read);
+    store_read_close(read);
 }
 
 void kv_store_on_applied(struct kv_store *s, const struct engine_applied *applied)

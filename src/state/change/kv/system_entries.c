@@ -123,7 +123,7 @@ static uint64_t expiry(struct store *store, uint64_t ttl_ms)
     if (ttl_ms == 0 || store_read_begin(store, &read, NULL) != ERR_OK)
         return 0;
     const uint64_t now_ms = store_clock_now_ms(read);
-    store_read_end(read);
+    store_read_close(read);
     return now_ms + ttl_ms;
 }
 

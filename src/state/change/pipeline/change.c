@@ -218,7 +218,8 @@ static enum err_code check_state(struct change *c)
     if (store_read_begin(c->sink->store, &read, e) != ERR_OK)
         return e->code;
     const bool same = change_log_last(read) == c->last_change;
-    store_read_end(read);
+    if (store_read_end(read, e) != ERR_OK)
+        return e->code;
     return same ? ERR_OK : err_set(e, ERR_CHANGED, "the state was changed concurrently");
 }
 
@@ -416,14 +417,11 @@ static void warn_of_reload(struct change *c)
 }
 
 /* Validates the request. The result is an error, problems, or a plan. */
-static void check(struct change *c)
+static void check_view(struct change *c)
 {
     struct change_sink *s = c->sink;
     struct err *e = &c->result.error;
-    drop_plan(c);
-    if (change_view_create(s->store, s->routes, c->parts.v, c->parts.n,
-                           s->options.default_namespace, &c->view, e) != ERR_OK ||
-        change_precondition_items(&c->parts, &c->result) != ERR_OK ||
+    if (change_precondition_items(&c->parts, &c->result) != ERR_OK ||
         change_precondition_set(&c->parts, c->set, c->set_revision,
                                 change_view_set_revision(c->view, str_of(c->set)), e) != ERR_OK)
         return;
@@ -445,8 +443,19 @@ static void check(struct change *c)
             c->schema = change_schema_collect(c->view, c->parts.v, c->parts.n, c->set[0] != '\0');
         (void)make_plan(c);
     }
-    change_view_end_snapshot(c->view);
     validation_cache_trim(s->facts);
+}
+
+static void check(struct change *c)
+{
+    struct change_sink *s = c->sink;
+    drop_plan(c);
+    if (change_view_create(s->store, s->routes, c->parts.v, c->parts.n,
+                           s->options.default_namespace, &c->view, &c->result.error) != ERR_OK)
+        return;
+    check_view(c);
+    if (change_view_end_snapshot(c->view, &c->result.error) != ERR_OK)
+        model_problems_finish(&c->result.problems); /* they may come from missing data */
 }
 
 /* Nothing differs: only waits until the workers serve the stored resources. */
@@ -706,7 +715,7 @@ void change_report_overlaps(struct change_sink *s)
         return;
     }
     change_claims_log_overlaps(s->claims, read);
-    store_read_end(read);
+    store_read_close(read);
 }
 
 /* A change keeps what it replaces parsed until it ends. One that is larger than the limit counts as
@@ -723,7 +732,7 @@ static size_t replaced_memory(const struct change *c)
         if (!p->range && store_get(read, p->table, p->key, &value))
             memory += change_memory_of(value);
     }
-    store_read_end(read);
+    store_read_close(read);
     return memory < CHANGE_MEMORY_MAX ? memory : CHANGE_MEMORY_MAX;
 }
 

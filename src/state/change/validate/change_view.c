@@ -92,10 +92,11 @@ uint64_t change_view_set_revision(const struct change_view *v, struct str set)
     return change_set_revision(v->read, set);
 }
 
-void change_view_end_snapshot(struct change_view *v)
+enum err_code change_view_end_snapshot(struct change_view *v, struct err *e)
 {
-    store_read_end(v->read);
+    const enum err_code code = store_read_end(v->read, e);
     v->read = NULL;
+    return code;
 }
 
 void change_view_destroy(struct change_view *v)
@@ -110,7 +111,7 @@ void change_view_destroy(struct change_view *v)
     hmap_finish(&v->seen);
     hmap_finish(&v->overlay);
     vec_finish(&v->guards);
-    store_read_end(v->read);
+    store_read_close(v->read);
     free(v);
 }
 

@@ -18,7 +18,8 @@ enum err_code change_view_create(struct store *store, struct route_index *routes
 void change_view_destroy(struct change_view *v);
 
 /* Ends the snapshot; the guards remain valid. */
-void change_view_end_snapshot(struct change_view *v);
+enum err_code change_view_end_snapshot(struct change_view *v, struct err *e)
+    __attribute__((warn_unused_result));
 
 /* Returns the revision of the set's last membership change, or 0 if the set does not exist. */
 uint64_t change_view_set_revision(const struct change_view *v, struct str set);

@@ -65,7 +65,7 @@ static int stored_port(void)
             port = str_contains(value, str_of(text)) ? i : 0;
         }
     }
-    store_read_end(read);
+    store_read_close(read);
     return port;
 }
 
@@ -155,7 +155,7 @@ static void test_a_file_removes_only_what_its_node_had(void **state)
         buf_init(&names, 16);
         assert_int_equal(store_read_begin(fixture.store, &read, NULL), ERR_OK);
         store_each(read, STORE_RESOURCES, STR("service\0"), STR(""), add_name, &names);
-        store_read_end(read);
+        store_read_close(read);
         assert_string_equal(buf_cstr(&names), STARTS[i].stored);
         buf_finish(&names);
     }

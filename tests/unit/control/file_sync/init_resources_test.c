@@ -130,7 +130,7 @@ static void assert_stored(enum model_kind kind, const char *name, const char *te
                                  buf_str(&key), &value);
     if (found != (text != NULL) || (found && !str_contains(store_value_json(value), str_of(text))))
         fail_msg("%s: %.*s", name, STR_ARG(store_value_json(value)));
-    store_read_end(read);
+    store_read_close(read);
     buf_finish(&key);
 }
 

@@ -75,7 +75,7 @@ static void expect(struct fixture *f, enum store_table table, struct str key, st
     (void)store_read_set_decrypting(r, false);
     assert_true(store_get(r, table, key, &value));
     assert_true(str_eq(keyring_id_of(str_skip(value, head)), str_of(id)));
-    store_read_end(r);
+    store_read_close(r);
 }
 
 static void converts_every_place_of_a_secret(void **state)
@@ -135,7 +135,7 @@ static void does_not_decrypt_the_value_of_another_resource(void **state)
     assert_int_equal(store_read_begin(f->store, &r, NULL), ERR_OK);
     assert_true(store_get(r, STORE_RESOURCES, STR("secret\0other\0s"), &value));
     assert_true(str_eq(store_value_json(value), encrypted));
-    store_read_end(r);
+    store_read_close(r);
     assert_int_equal(active_key_set(f->store, &f->keys.v[1].id, NULL), ERR_OK);
     str_free(encrypted);
 }

@@ -394,7 +394,7 @@ static inline json_t *stored(struct fixture *f, const char *path)
     json_t *json = NULL;
     if (store_get(r, t, (struct str){key, len}, &value))
         json = json_text_parse(store_value_json(value), NULL);
-    store_read_end(r);
+    store_read_close(r);
     return json;
 }
 
@@ -415,7 +415,7 @@ static inline json_t *log_entry(struct fixture *f, uint64_t revision)
     assert_int_equal(store_read_begin(f->store, &r, NULL), ERR_OK);
     assert_true(store_get(r, STORE_LOG, (struct str){key, sizeof(key)}, &value));
     json_t *json = json_text_parse(value, NULL);
-    store_read_end(r);
+    store_read_close(r);
     assert_non_null(json);
     return json;
 }

@@ -33,7 +33,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
     (void)state;
-    store_read_end(snapshot);
+    store_read_close(snapshot);
     store_close(store);
     store_temp_remove(dir);
     return 0;

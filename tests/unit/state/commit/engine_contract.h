@@ -53,7 +53,7 @@ static inline void contract_on_applied(void *user, const struct engine_applied *
     struct str value = {0};
     assert_true(store_get(r, STORE_META, STR("revision"), &value));
     assert_true(store_u64_of(value) >= applied->revision); /* the store already holds it */
-    store_read_end(r);
+    store_read_close(r);
     c->last_applied = applied->revision;
     c->applied++;
     struct buf text;
@@ -152,7 +152,7 @@ static inline uint64_t contract_revision(struct contract *c, enum store_table t,
     struct str value = {0};
     assert_int_equal(store_read_begin(c->store, &r, NULL), ERR_OK);
     uint64_t revision = store_get(r, t, key, &value) ? store_value_revision(value) : 0;
-    store_read_end(r);
+    store_read_close(r);
     return revision;
 }
 
@@ -182,7 +182,7 @@ static void contract_test_commits(void **state)
     store_u64_key(2, key);
     assert_true(store_get(read, STORE_LOG, (struct str){key, sizeof(key)}, &value));
     assert_true(str_eq(value, STR("{\"id\":\"x\",\"revision\":2}")));
-    store_read_end(read);
+    store_read_close(read);
 }
 
 static void contract_test_revision_guards(void **state)
@@ -442,14 +442,14 @@ static void contract_test_entries(void **state)
     assert_int_equal(store_value_revision(value), 2);
     assert_true(str_eq(store_value_json(value), STR("\1\2")));
     assert_int_equal(store_count(r, STORE_LOG, STR("")), 0);
-    store_read_end(r);
+    store_read_close(r);
 
     const struct engine_op all = {
         .type = ENGINE_DELETE_PREFIX, .table = STORE_ENTRIES, .key = STR("entry\0default\0")};
     assert_int_equal(contract_send_entries(c, "e7", &all, 1, NULL).revision, 3);
     assert_int_equal(store_read_begin(c->store, &r, NULL), ERR_OK);
     assert_int_equal(store_count(r, STORE_ENTRIES, STR("")), 0);
-    store_read_end(r);
+    store_read_close(r);
 }
 
 /* Concurrent proposals all complete, with distinct revisions, and their guards see each other. */

@@ -69,7 +69,7 @@ static void expect(struct fixture *f, struct str key, uint64_t revision, const c
     assert_int_equal(exists, expected != NULL);
     if (exists)
         assert_str(store_value_json(value), expected);
-    store_read_end(r);
+    store_read_close(r);
 }
 
 static bool add_key(void *user, struct str key)
@@ -108,7 +108,7 @@ static void test_old_values(void **state)
     assert_true(history_has(r, A, 4));
     assert_false(history_has(r, A, 2));
     assert_int_equal(history_first(r), 1);
-    store_read_end(r);
+    store_read_close(r);
 }
 
 static void expect_retained(struct fixture *f, uint64_t first, size_t count)
@@ -117,7 +117,7 @@ static void expect_retained(struct fixture *f, uint64_t first, size_t count)
     assert_int_equal(history_first(r), first);
     assert_int_equal(store_count(r, STORE_META, STR("was\0")), count);
     assert_int_equal(store_count(r, STORE_META, STR("wrote\0")), count);
-    store_read_end(r);
+    store_read_close(r);
 }
 
 static void test_compaction(void **state)

@@ -79,7 +79,7 @@ static uint64_t meta_number(struct contract *c, struct str key)
     struct str value = {0};
     assert_int_equal(store_read_begin(c->store, &r, NULL), ERR_OK);
     uint64_t n = store_get(r, STORE_META, key, &value) ? store_u64_of(value) : 0;
-    store_read_end(r);
+    store_read_close(r);
     return n;
 }
 
@@ -136,7 +136,7 @@ static void test_memberships_are_repaired_after_a_downgrade(void **state)
     struct store_read *r = NULL;
     assert_int_equal(store_read_begin(c->store, &r, NULL), ERR_OK);
     assert_int_equal(store_count(r, STORE_META, STR("stage\0")), 0);
-    store_read_end(r);
+    store_read_close(r);
 }
 
 static void test_equal_histories_have_equal_hashes(void **state)
@@ -156,7 +156,7 @@ static void test_equal_histories_have_equal_hashes(void **state)
         assert_true(store_get(r, STORE_META, STR("cluster_id"), &id));
         assert_int_equal(id.len, 32);
         (void)snprintf(ids[i], sizeof(ids[i]), "%.*s", STR_ARG(id));
-        store_read_end(r);
+        store_read_close(r);
         close_engine(c);
         store_temp_remove(c->dir);
         open_engine(c, MAP, 1000);
@@ -188,7 +188,7 @@ static void test_the_log_is_compacted(void **state)
     assert_int_equal(store_count(r, STORE_META, STR("rev\0")), 10);
     store_u64_key(62, key);
     assert_true(store_get(r, STORE_LOG, (struct str){key, sizeof(key)}, &value));
-    store_read_end(r);
+    store_read_close(r);
 }
 
 static void set_rules(const struct contract *c, const char *rules)
@@ -461,7 +461,7 @@ static uint64_t check_after_kill(struct contract *c, uint64_t acknowledged)
     }
     store_u64_key(revision + 1, key);
     assert_false(store_get(r, STORE_LOG, (struct str){key, sizeof(key)}, &value));
-    store_read_end(r);
+    store_read_close(r);
     return revision;
 }
 

@@ -202,7 +202,7 @@ static uint64_t revision_in(const struct node *n, struct str key)
     assert_int_equal(store_read_begin(n->store, &read, NULL), ERR_OK);
     const uint64_t revision =
         store_get(read, STORE_RESOURCES, key, &value) ? store_value_revision(value) : 0;
-    store_read_end(read);
+    store_read_close(read);
     return revision;
 }
 
@@ -266,7 +266,7 @@ static uint64_t hash_of(const struct node *n)
     store_each(read, STORE_RESOURCES, STR(""), STR(""), add_to_hash, &hash);
     for (size_t i = 0; i < ARRAY_LEN(META); i++)
         store_each(read, STORE_META, META[i], STR(""), add_to_hash, &hash);
-    store_read_end(read);
+    store_read_close(read);
     return hash;
 }
 

@@ -151,7 +151,7 @@ static void use_copy(const struct fixture *f)
             _exit(1);
         store_each(r, STORE_DOCUMENTS, STR(""), STR(""), count_entry, &n);
         ok = n == store_count(r, STORE_DOCUMENTS, STR(""));
-        store_read_end(r);
+        store_read_close(r);
         ok = ok && store_write_begin(s, &w, NULL) == ERR_OK;
         for (unsigned i = 0; i < KEYS && ok; i++) {
             char key[64];

@@ -48,7 +48,7 @@ static uint64_t read_clock(void)
     struct store_read *r = NULL;
     assert_int_equal(store_read_begin(store, &r, NULL), ERR_OK);
     const struct store_clock c = store_clock_of(r);
-    store_read_end(r);
+    store_read_close(r);
     return store_clock_ms(&c);
 }
 

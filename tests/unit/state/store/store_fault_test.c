@@ -49,7 +49,7 @@ static char value_of_k(struct store *s)
     if (store_read_begin(s, &r, NULL) != ERR_OK)
         return '!';
     char found = store_get(r, STORE_META, STR("k"), &value) ? value.p[0] : '-';
-    store_read_end(r);
+    store_read_close(r);
     return found;
 }
 
@@ -219,7 +219,7 @@ static void test_open_snapshots_survive_a_failure(void **state)
     assert_int_equal(store_read_renew(r, &e), ERR_OK);
     assert_true(store_get(r, STORE_META, STR("k"), &value));
     assert_true(str_eq(value, STR("3")));
-    store_read_end(r);
+    store_read_close(r);
 }
 
 /* Kills the writer at each system call of a commit. The next process sees the complete old state,

@@ -56,7 +56,7 @@ static bool has_value(struct store *s, enum store_table t, struct str key, struc
     struct str found = {0};
     assert_int_equal(store_read_begin(s, &r, NULL), ERR_OK);
     bool equal = store_get(r, t, key, &found) && str_eq(found, value);
-    store_read_end(r);
+    store_read_close(r);
     return equal;
 }
 
@@ -66,7 +66,7 @@ static bool absent(struct store *s, enum store_table t, struct str key)
     struct str found = {0};
     assert_int_equal(store_read_begin(s, &r, NULL), ERR_OK);
     bool present = store_get(r, t, key, &found);
-    store_read_end(r);
+    store_read_close(r);
     return !present;
 }
 
@@ -99,8 +99,8 @@ static void test_a_snapshot_stays_until_it_is_renewed(void **state)
     assert_int_equal(store_read_renew(r, NULL), ERR_OK);
     assert_true(store_get(r, STORE_META, STR("k"), &value));
     assert_true(str_eq(value, STR("2")));
-    store_read_end(r);
-    store_read_end(NULL);
+    store_read_close(r);
+    store_read_close(NULL);
 }
 
 struct walk {
@@ -160,7 +160,7 @@ static void test_each_follows_prefix_and_from(void **state)
     assert_false(store_has_prefix(r, STORE_DOCUMENTS, STR("b//")));
     assert_int_equal(store_count(r, STORE_DOCUMENTS, STR("")), ARRAY_LEN(KEYS));
     assert_int_equal(store_count(r, STORE_LOG, STR("")), 0);
-    store_read_end(r);
+    store_read_close(r);
 }
 
 static void test_deletes(void **state)
@@ -194,7 +194,7 @@ static void test_deletes(void **state)
     struct store_read *r = NULL;
     assert_int_equal(store_read_begin(f->store, &r, NULL), ERR_OK);
     assert_int_equal(store_count(r, STORE_DOCUMENTS, STR("")), 2);
-    store_read_end(r);
+    store_read_close(r);
 }
 
 static void test_invalid_key_length(void **state)
@@ -383,7 +383,7 @@ static void *read_often(void *user)
             return s;
         bool equal = !store_get(r, STORE_META, STR("a"), &a) ||
                      (store_get(r, STORE_META, STR("b"), &b) && str_eq(a, b));
-        store_read_end(r);
+        store_read_close(r);
         if (!equal)
             return s;
     }
@@ -479,7 +479,7 @@ static void test_large_writes(void **state)
     write_many(f->store, STR("2"));
     assert_true(has_value(f->store, STORE_LOG, first, STR("2")));
     assert_true(store_get(r, STORE_LOG, first, &value) && str_eq(value, STR("1")));
-    store_read_end(r);
+    store_read_close(r);
     assert_true(has_value(f->store, STORE_LOG, first, STR("2")));
 
     char path[STORE_TEMP_SIZE + 16];

@@ -75,7 +75,7 @@ static void test_data_stays_in_storage_directory(void **state)
     assert_int_equal(store_read_begin(s, &r, NULL), ERR_OK);
     assert_true(store_get(r, STORE_META, STR("k"), &value));
     assert_str(value, "v");
-    store_read_end(r);
+    store_read_close(r);
     store_close(s);
 }
 

@@ -46,6 +46,7 @@ struct entry {
 };
 
 struct route_index {
+    bool is_partial; /* a read has failed */
     struct loop *loop;
     struct store *store;
     struct {
@@ -315,6 +316,7 @@ static void clear(struct route_index *x)
     buf_finish(&x->stale);
     x->stale_count = 0;
     buf_finish(&x->unread);
+    x->is_partial = false;
     loop_unschedule(&x->update);
 }
 
@@ -367,6 +369,8 @@ static void read_stale(struct slice *s, struct store_read *read)
 static void catch_up(struct route_index *x, struct store_read *read, size_t max)
 {
     struct slice s = {x, max};
+    if (x->is_partial)
+        clear(x);
     const bool is_new = x->buckets == NULL;
     if (is_new) {
         resize(x, FIRST_SIZE);
@@ -375,6 +379,8 @@ static void catch_up(struct route_index *x, struct store_read *read, size_t max)
     if (is_new || x->unread.len > 0)
         read_unread(&s, read);
     read_stale(&s, read);
+    if (store_read_error(read, NULL) != ERR_OK)
+        x->is_partial = true;
 }
 
 /* If the store cannot be read now, the rest waits for the next change or lookup. */
@@ -385,7 +391,10 @@ static bool read_slice(struct route_index *x)
     if (store_read_begin(x->store, &read, &e) != ERR_OK)
         return false;
     catch_up(x, read, SLICE_ROUTES);
-    store_read_end(read);
+    if (store_read_end(read, NULL) != ERR_OK) {
+        clear(x);
+        return false;
+    }
     if (x->unread.len > 0 || x->stale_count > 0)
         loop_schedule(x->loop, &x->update);
     return true;

@@ -473,7 +473,7 @@ static void test_patches(void **state)
     assert_int_equal(store_read_begin(c.store, &read, NULL), ERR_OK);
     assert_true(store_get(read, STORE_RESOURCES, STR("secret\0default\0k"), &value));
     assert_true(str_contains(value, STR("\"data\":\"hush\"")));
-    store_read_end(read);
+    store_read_close(read);
     chain_finish(&c);
 }
 

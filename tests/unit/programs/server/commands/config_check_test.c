@@ -76,7 +76,7 @@ static void test_with_a_state(void **state)
     assert_int_equal(store_read_begin(s, &r, &e), ERR_OK);
     assert_int_equal(store_count(r, STORE_RESOURCES, STR("")), 1);
     assert_int_equal(store_count(r, STORE_LOG, STR("")), 0);
-    store_read_end(r);
+    store_read_close(r);
     store_close(s);
     store_temp_remove(dir);
 }

@@ -232,7 +232,7 @@ static void test_the_log_names_the_module(void **state)
     until(w.replies == 1);
     assert_int_equal(store_read_begin(w.state.store, &read, &e), ERR_OK);
     store_each(read, STORE_LOG, STR(""), STR(""), find_source, &found);
-    store_read_end(read);
+    store_read_close(read);
     assert_true(found);
     fixture_finish(&w);
 }

@@ -563,7 +563,7 @@ static void test_temporarily_unreadable_store(void **state)
     assert_int_equal(o.calls, 1);
     assert_int_equal(o.code, ERR_UNAVAILABLE);
     while (n > 0)
-        store_read_end(reads[--n]);
+        store_read_close(reads[--n]);
     until(w.control.confirmed == 3);
     assert_int_equal(services(&w), 3);
     assert_true(replica_catch_up(w.replica));

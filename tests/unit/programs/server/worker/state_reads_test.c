@@ -43,7 +43,7 @@ static void run(enum script_state_op op, const char *ns, const char *args, size_
     buf_init(&b, max);
     assert_int_equal(store_read_begin(fixture.store, &read, &e), ERR_OK);
     const bool ok = state_reads_run(read, op, str_of(ns), STR("m"), str_of(args), &b, &e);
-    store_read_end(read);
+    store_read_close(read);
     out[0] = '\0';
     if (!ok) {
         (void)snprintf(out, size, "%s", err_text(e.code));

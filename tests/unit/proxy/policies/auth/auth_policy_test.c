@@ -14,14 +14,14 @@ static struct state {
     void *reply_user;
 } state;
 
-static bool read_stored(void *user, const struct model_ref *ref, struct buf *out)
+static enum err_code read_stored(void *user, const struct model_ref *ref, struct buf *out)
 {
     (void)user;
     assert_int_equal(ref->kind, MODEL_DOCUMENT);
     assert_str(ref->ns, "default");
     assert_str(ref->collection, "c");
     state.lookups++;
-    return state.document != NULL && buf_add(out, str_of(state.document));
+    return state.document != NULL && buf_add(out, str_of(state.document)) ? ERR_OK : ERR_NOT_FOUND;
 }
 
 static uint64_t revision(void *user, struct str key)

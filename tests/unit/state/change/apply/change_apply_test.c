@@ -323,7 +323,7 @@ static void test_rollback(void **state)
     uint64_t count = 0;
     assert_int_equal(store_read_begin(f->store, &read, NULL), ERR_OK);
     json_t *page = change_history_page(read, &filter, &count);
-    store_read_end(read);
+    store_read_close(read);
     assert_int_equal(count, 4);
     assert_string_equal(text_of(json_array_get(page, 0), "source"), "rollback");
     assert_int_equal(json_array_size(json_object_get(json_array_get(page, 0), "changes")), 2);

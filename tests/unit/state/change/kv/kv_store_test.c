@@ -157,7 +157,7 @@ static size_t count_stored(void)
     struct store_read *read = NULL;
     assert_int_equal(store_read_begin(world.store, &read, NULL), ERR_OK);
     const size_t n = store_count(read, STORE_ENTRIES, STR(""));
-    store_read_end(read);
+    store_read_close(read);
     return n;
 }
 
@@ -407,7 +407,7 @@ static void test_not_in_the_log(void **state)
     assert_int_equal(store_count(read, STORE_LOG, STR("")), 2);
     assert_int_equal(store_count(read, STORE_META, STR("id\0")), 10); /* log_keep */
     assert_int_equal(store_count(read, STORE_META, STR("rev\0")), 10);
-    store_read_end(read);
+    store_read_close(read);
 }
 
 static void test_shutting_down(void **state)

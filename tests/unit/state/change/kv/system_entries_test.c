@@ -76,7 +76,7 @@ static json_t *get(uint64_t *revision)
     struct store_read *read = NULL;
     assert_int_equal(store_read_begin(store, &read, NULL), ERR_OK);
     json_t *value = system_entries_get(read, SYSTEM_ENTRIES_CERTIFICATE, STR("a"), revision);
-    store_read_end(read);
+    store_read_close(read);
     return value;
 }
 
@@ -136,7 +136,7 @@ static void hidden_from_module_storage(void **state)
     assert_int_equal(write_entry((struct system_entries_write){.value = value}), ENGINE_COMMITTED);
     assert_int_equal(store_read_begin(store, &read, NULL), ERR_OK);
     change_storage_each(read, fail_on_any, NULL);
-    store_read_end(read);
+    store_read_close(read);
     json_decref(value);
 }
 

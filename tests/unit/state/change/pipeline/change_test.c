@@ -444,7 +444,7 @@ static void test_a_large_request_is_one_change(void **state)
     assert_int_equal(store_count(r, STORE_META, STR("init\0")), MANY + 1);
     assert_int_equal(store_count(r, STORE_META, STR("stage\0")), 0);
     assert_int_equal(store_count(r, STORE_LOG, STR("")), 1);
-    store_read_end(r);
+    store_read_close(r);
     assert_true(is_stored(f, "service/default/s"));
 }
 

@@ -76,7 +76,7 @@ static void find_owners(struct fixture *f, char owners[ARRAY_LEN(hosts)])
     struct host_table *t = host_table_create();
     assert_int_equal(store_read_begin(f->store, &read, NULL), ERR_OK);
     store_each(read, STORE_RESOURCES, STR("domain\0"), STR(""), add_to_table, t);
-    store_read_end(read);
+    store_read_close(read);
     for (size_t i = 0; i < ARRAY_LEN(hosts); i++) {
         const struct host_table_entry *e = host_table_find(t, str_of(hosts[i])).match;
         owners[i] = (e != NULL ? e->rank.ns.p : "-")[0];

@@ -197,7 +197,7 @@ static size_t count(struct fixture *f, struct scan s)
     struct store_read *read = NULL;
     assert_int_equal(store_read_begin(f->store, &read, NULL), ERR_OK);
     store_each(read, STORE_RESOURCES, STR("route\0"), STR(""), on_stored, &s);
-    store_read_end(read);
+    store_read_close(read);
     return s.found;
 }
 
@@ -393,7 +393,7 @@ static void test_finds_only_candidates(void **state)
     assert_int_equal(keys.n, COUNT);
     vec_finish(&keys);
     vec_finish(&terms);
-    store_read_end(read);
+    store_read_close(read);
     model_destroy(item.resource);
     route_index_destroy(x);
 }
