@@ -6,7 +6,8 @@ import { Site } from '../lib/static_site.mjs';
 
 const files = new Site({
     'www/index.html': 'home', 'www/css/a.css': 'a', 'www/@staff/b.txt': 'private', 'www/asked/private/c.txt': 'private',
-    'uploads/d.png': 'd', 'php/index.php': '', 'php/config.php': '',
+    'uploads/d.png': 'd', 'php/index.html': 'page', 'php/lib.php/a.css': 'a',
+    ...Object.fromEntries(['index.php', 'config.php', 'config.php.gz', 'OLD.PHP', 'a.phtml', 'a.phar', 'a.php5'].map((name) => [`php/${name}`, 'secret'])),
 });
 const folder = files.path('www');
 after(() => files.remove());
@@ -45,3 +46,19 @@ test('the log names a symlink that leaves the folder, and the path that serves i
     });
     await withSite({ '/s/**': folder, [advice[1]]: advice[2] }, async (get) => assert.equal(await get('/s/css/storage/d.png'), 'd'));
 });
+
+test('PHP source counts as missing, unless static.types lists its extension', () => withUpstream(byPath, (url) => {
+    files.link('php/link.txt', 'config.php');
+    const php = files.path('php');
+    return withSite({
+        '/app/**': { folder: php, upstream: url, rewrite: '/{*}' },
+        '/plain/**': { folder: php, static: { index: ['index.php', 'index.html'], extensions: ['php'] } },
+        '/source/**': { folder: php, static: { types: { PHP: 'text/plain' } } },
+    }, async (get) => {
+        for (const [path, expected] of Object.entries({
+            '/app/config.php': 'upstream /config.php', '/plain/': 'page', '/plain/lib.php/a.css': 'a', '/source/config.php': 'secret', '/source/a.phtml': 404,
+        })) assert.equal(await get(path), expected, path);
+        for (const name of ['config.php', 'config', 'config.ph%70', 'config.php.gz', 'OLD.PHP', 'a.phtml', 'a.phar', 'a.php5', 'link.txt'])
+            assert.equal(await get(`/plain/${name}`), 404, name);
+    });
+}));

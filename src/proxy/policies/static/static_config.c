@@ -9,19 +9,15 @@
 #include "core/base/mem.h"
 #include "core/codec/http/accept_encoding.h"
 #include "core/codec/json/json_access.h"
-
-static const struct static_file_encoding known_encodings[STATIC_FILE_ENCODINGS_MAX] = {
-    {"br", ".br"},
-    {"zstd", ".zst"},
-    {"gzip", ".gz"},
-};
+#include "proxy/policies/static/static_types.h"
 
 static void read_encodings(struct static_file_encodings *out, const json_t *list)
 {
     for (size_t i = 0; i < json_array_size(list) && i < ARRAY_LEN(out->v); i++) {
-        for (size_t k = 0; k < ARRAY_LEN(known_encodings); k++) {
-            if (str_eq(json_text_str(json_array_get(list, i)), str_of(known_encodings[k].name)))
-                out->v[i] = &known_encodings[k];
+        for (size_t k = 0; k < STATIC_FILE_ENCODINGS_MAX; k++) {
+            if (str_eq(json_text_str(json_array_get(list, i)),
+                       str_of(static_file_known_encodings[k].name)))
+                out->v[i] = &static_file_known_encodings[k];
         }
     }
 }
@@ -38,6 +34,7 @@ static struct static_config *allocate(const json_t *section, struct str ns)
     c->id = ++last_id;
     c->ns = mem_dup(ns.p, ns.len);
     c->types = json_object_get(section, "types");
+    c->site.published_scripts = static_types_published_scripts(c->types);
     c->revalidate_ms = model_ns_to_ms(policies_fields_duration_ns(section, "static.revalidate"));
     c->uses_sendfile = policies_fields_bool(section, "static.sendfile");
     return c;
@@ -51,7 +48,8 @@ struct static_config *static_config_create_exact(struct str root, struct str ns)
 }
 
 /* The upstream has authorized one request, so shared caches must not keep the file. An application
- * may write a file just before it names it, so each request looks it up. */
+ * may write a file just before it names it, so each request looks it up. It may name a script too,
+ * such as a user's upload. */
 static void read_accel(struct static_config *c, const json_t *section, struct str ns)
 {
     json_t *roots = json_object_get(section, "accelRedirect");
@@ -63,6 +61,7 @@ static void read_accel(struct static_config *c, const json_t *section, struct st
         files->cache_control = STR("private, no-cache");
         files->html_cache_control = files->cache_control;
         files->revalidate_ms = 0;
+        files->site.published_scripts = UINT_MAX;
         c->accel[c->accel_count++] = (struct static_config_accel){str_of(prefix), files};
     }
 }
@@ -175,16 +174,6 @@ size_t static_config_extension_length(const struct static_config *c, struct str 
         if (name.len > extension.len + 1 && name.p[name.len - extension.len - 1] == '.' &&
             str_ends_nocase(name, extension))
             return extension.len + 1;
-    }
-    return 0;
-}
-
-size_t static_config_suffix_length(struct str name)
-{
-    for (size_t i = 0; i < ARRAY_LEN(known_encodings); i++) {
-        const struct str suffix = str_of(known_encodings[i].suffix);
-        if (str_ends_nocase(name, suffix))
-            return suffix.len;
     }
     return 0;
 }

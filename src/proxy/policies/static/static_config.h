@@ -68,8 +68,4 @@ struct static_file_encodings static_config_negotiate(const struct static_config 
 /* Returns the length of the dot and the extension if name ends in one of c's extensions; else 0. */
 size_t static_config_extension_length(const struct static_config *c, struct str name);
 
-/* Returns the length of the suffix, such as ".gz", if name is that of a precompressed variant; else
- * 0. */
-size_t static_config_suffix_length(struct str name);
-
 #endif

@@ -18,6 +18,7 @@
 #include "core/base/now.h"
 #include "core/base/time_units.h"
 #include "core/codec/crc64.h"
+#include "proxy/policies/static/static_types.h"
 
 enum {
     DIRECTORY_FLAGS = O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC,
@@ -27,6 +28,12 @@ enum {
     SPAN_STEP = 32 * 1024,
     DAY_S = 86400,
     REREAD_S = 60, /* a write through mmap() may leave the ctime as it is */
+};
+
+const struct static_file_encoding static_file_known_encodings[STATIC_FILE_ENCODINGS_MAX] = {
+    {"br", ".br"},
+    {"zstd", ".zst"},
+    {"gzip", ".gz"},
 };
 
 /* An open file or directory. The functions that produce one return 0 or an errno value, where EXDEV
@@ -232,15 +239,36 @@ static bool is_missing(int error)
            error == ENAMETOOLONG;
 }
 
+size_t static_file_suffix_length(struct str name)
+{
+    for (size_t i = 0; i < STATIC_FILE_ENCODINGS_MAX; i++) {
+        const struct str suffix = str_of(static_file_known_encodings[i].suffix);
+        if (str_ends_nocase(name, suffix))
+            return suffix.len;
+    }
+    return 0;
+}
+
+/* The source of a script may have passwords. So has a compressed copy of it. */
+static bool is_hidden_script(const struct static_file_site *site, struct str path)
+{
+    path.len -= static_file_suffix_length(path);
+    return (static_types_script(path) & ~site->published_scripts) != 0;
+}
+
 static int open_regular(const struct search *s, const char *name, struct node *ret)
 {
     const int error = open_beneath(s->site, &s->root, name, false, ret);
     if (error == EXDEV && s->outside != NULL)
         (void)join(s->outside, "", name, "");
-    if (error != 0 || S_ISREG(ret->st.st_mode))
+    if (error != 0)
         return error;
+    const bool is_file = S_ISREG(ret->st.st_mode);
+    if (is_file && !is_hidden_script(s->site, str_of(name)) &&
+        !is_hidden_script(s->site, str_of(ret->path)))
+        return 0;
     close_node(ret);
-    return EISDIR;
+    return is_file ? ENOENT : EISDIR;
 }
 
 static int find_index(struct search *s, const char *dir)

@@ -24,6 +24,12 @@ struct static_file_encoding {
     const char *suffix;
 };
 
+extern const struct static_file_encoding static_file_known_encodings[STATIC_FILE_ENCODINGS_MAX];
+
+/* Returns the length of the suffix, such as ".gz", if name is that of a precompressed variant; else
+ * 0. */
+size_t static_file_suffix_length(struct str name);
+
 /* Where the files of a route are. */
 struct static_file_site {
     const char *scope; /* of dir: see config/file/keys/static_dirs.h */
@@ -33,6 +39,7 @@ struct static_file_site {
     size_t index_count;
     const char *extensions[STATIC_FILE_EXTENSIONS_MAX]; /* without the dot */
     size_t extension_count;
+    unsigned published_scripts; /* bits of static_types_script(); other scripts are missing */
     struct static_private *private;
 };
 

@@ -90,7 +90,7 @@ static bool is_guarded(struct check *c, struct str name)
 /* FILE.gz has the content of FILE, whichever route lists it as precompressed. */
 static bool is_variant_of_guarded(struct check *c, struct str name)
 {
-    const size_t n = static_config_suffix_length(name);
+    const size_t n = static_file_suffix_length(name);
     return n > 0 && is_guarded(c, str_slice(name, 0, name.len - n));
 }
 

@@ -76,8 +76,11 @@ static bool has_same_route(const struct proxy_request *r, struct str path)
 {
     const struct http_head *head = r->down->request;
     const struct catalog_namespace *ns = proxy_listener_namespace(r);
-    const struct router_request request = {
-        .head = head, .method = head->method, .path = path, .client = client_ip_address(r)};
+    const struct router_request request = {.head = head,
+                                           .method = head->method,
+                                           .path = path,
+                                           .client = client_ip_address(r),
+                                           .claims = r->claims};
     struct router_match m;
     return ns != NULL && router_select(ns->router, &request, &m) == ROUTER_FOUND &&
            m.target == r->route;

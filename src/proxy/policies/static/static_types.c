@@ -94,14 +94,45 @@ static const struct {
     {"zst", "application/zstd"},
 };
 
-struct str static_types_find(json_t *custom, struct str path)
+/* What web servers pass to PHP. */
+static const char *const scripts[] = {"php",  "phtml", "phar", "php3",
+                                      "php4", "php5",  "php7", "php8"};
+
+static struct str extension_of(struct str path)
 {
     size_t at = path.len;
     while (at > 0 && path.p[at - 1] != '.' && path.p[at - 1] != '/')
         at--;
-    if (at == 0 || path.p[at - 1] != '.')
-        return (struct str){0};
-    const struct str extension = str_skip(path, at);
+    return at > 0 && path.p[at - 1] == '.' ? str_skip(path, at) : (struct str){0};
+}
+
+static unsigned script_of_extension(struct str extension)
+{
+    for (size_t i = 0; i < ARRAY_LEN(scripts); i++) {
+        if (str_eq_nocase(str_of(scripts[i]), extension))
+            return 1U << i;
+    }
+    return 0;
+}
+
+unsigned static_types_script(struct str path)
+{
+    return script_of_extension(extension_of(path));
+}
+
+unsigned static_types_published_scripts(json_t *custom)
+{
+    unsigned set = 0;
+    for (void *it = json_object_iter(custom); it != NULL; it = json_object_iter_next(custom, it))
+        set |= script_of_extension(str_of(json_object_iter_key(it)));
+    return set;
+}
+
+struct str static_types_find(json_t *custom, struct str path)
+{
+    const struct str extension = extension_of(path);
+    if (extension.len == 0)
+        return extension;
     json_each_member (key, type, custom) {
         if (str_eq_nocase(str_of(key), extension))
             return json_text_str(type);

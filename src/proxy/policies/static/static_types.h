@@ -12,4 +12,10 @@ struct str static_types_find(json_t *custom, struct str path);
 
 bool static_types_is_html(struct str type);
 
+/* Returns one bit for the extension of a PHP script, or 0 for another path. */
+unsigned static_types_script(struct str path);
+
+/* Returns the bits of the extensions that custom lists. */
+unsigned static_types_published_scripts(json_t *custom);
+
 #endif
