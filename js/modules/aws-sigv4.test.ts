@@ -82,3 +82,20 @@ it("sends nothing with a malformed secret", async () => {
     }
     expect(api.forwarded).toHaveLength(0);
 });
+
+it.each([
+    [{}, "response-content-type=text/html", 400],
+    [{}, "a=1&%52esponse-Content-Disposition=inline", 400],
+    [{ allowParameters: ["response-content-disposition"] }, "response-content-disposition=attachment", 200],
+    [{ allowParameters: ["response-content-disposition"] }, "response-content-type=text/html", 400],
+    [{ allowParameters: ["response-*"] }, "response-content-type=text/html", 200],
+    [{ signingName: "lambda" }, "response-format=json", 200],
+])("with %j, responds to ?%s with %i", async (options, query, status) => {
+    expect((await signing(options).get(`/a?${query}`)).status).toBe(status);
+});
+
+it("drops the request ID of CloudFront", async () => {
+    const api = signing({});
+    expect((await api.get("/a", { headers: { "X-Amz-Cf-Id": "1" } })).status).toBe(200);
+    expect(sent(api, "X-Amz-Cf-Id")).toBe(null);
+});

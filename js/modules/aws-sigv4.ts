@@ -23,6 +23,12 @@ export const optionsSchema = {
             default: ["x-amz-meta-*", "x-amz-checksum-*", "x-amz-sdk-checksum-algorithm", "x-amz-user-agent"],
             description: "the `x-amz-` headers that a request may have, in lower case; a final `*` matches any rest",
         },
+        allowParameters: {
+            type: "array",
+            "x-since": 17,
+            items: { type: "string", pattern: "^response-([a-z-]+\\*?|\\*)$" },
+            description: "for S3: the `response-` query parameters that a request may have, such as `response-content-disposition`; a final `*` matches any rest",
+        },
     },
     if: { required: ["signingName"], properties: { signingName: { enum: ["lambda", "bedrock"] } } },
     then: { properties: { unsignedPayload: { const: false } } },
@@ -32,6 +38,7 @@ interface Options extends SigningOptions {
     service: string;
     unsignedPayload: boolean;
     allowHeaders: string[];
+    allowParameters?: string[];
 }
 
 const REPLACED = ["x-amz-date", "x-amz-content-sha256", "x-amz-security-token"];
@@ -39,8 +46,11 @@ const REPLACED = ["x-amz-date", "x-amz-content-sha256", "x-amz-security-token"];
 // SeaweedFS would check the signature against the URL that these describe.
 const FORWARDED = ["x-forwarded-host", "x-forwarded-port", "x-forwarded-proto", "x-forwarded-prefix"];
 
-function isForbidden(name: string, allowed: string[]): boolean {
-    return name.startsWith("x-amz-") && !allowed.some((p) => (p.endsWith("*") ? name.startsWith(p.slice(0, -1)) : name === p));
+// CloudFront adds it to every request.
+const CLOUDFRONT_ID = "x-amz-cf-id";
+
+function isForbidden(name: string, prefix: string, allowed: string[]): boolean {
+    return name.startsWith(prefix) && !allowed.some((p) => (p.endsWith("*") ? name.startsWith(p.slice(0, -1)) : name === p));
 }
 
 export async function upstreamModifier(ctx: UpstreamModifierContext<Options>, request: UpstreamRequest): Promise<Rejection | void> {
@@ -57,11 +67,15 @@ export async function upstreamModifier(ctx: UpstreamModifierContext<Options>, re
     request.removeTrailers();
     for (const name of REPLACED) headers.del(name);
     if (isS3(options.signingName)) for (const name of FORWARDED) headers.del(name);
+    if (isForbidden(CLOUDFRONT_ID, "x-amz-", options.allowHeaders)) headers.del(CLOUDFRONT_ID);
 
     // The signature would lend the key's rights to such headers as x-amz-copy-source. S3 also reads them from the query.
-    const parameters = canonicalParameters(request.query);
+    // With response-content-type, a visitor could turn an upload into a page of this site.
+    const parameters = canonicalParameters(request.query).map(([name]) => name.toLowerCase());
     const given = [...new Set(headers.keys().map((name) => name.toLowerCase()))];
-    const forbidden = [...given, ...parameters.map(([name]) => name.toLowerCase())].find((name) => isForbidden(name, options.allowHeaders));
+    const forbidden =
+        [...given, ...parameters].find((name) => isForbidden(name, "x-amz-", options.allowHeaders)) ??
+        (isS3(options.signingName) ? parameters.find((name) => isForbidden(name, "response-", options.allowParameters ?? [])) : undefined);
     if (forbidden !== undefined) return ctx.reject(400, "aws_header_not_allowed", `${forbidden} is not allowed on this route`);
 
     const payloadHash = options.unsignedPayload ? "UNSIGNED-PAYLOAD" : sha256(await request.arrayBuffer(), "hex");
