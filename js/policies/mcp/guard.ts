@@ -10,7 +10,7 @@ import type { Ctx } from "./options";
 import { count, countDenied, deny, toolsOf } from "./options";
 import { hasLostSession, pinReplica, usesOldTransport } from "./replicas";
 import { sealSession, sessionNotFound } from "./sessions";
-import { openTasks, watchTasks } from "./tasks";
+import { openTasks, watchStreamedTasks, watchTasks } from "./tasks";
 
 /** The client waits on the server's stream, so the server has to send the error. */
 function denyOnStream(ctx: Ctx, name: unknown): void {
@@ -50,5 +50,6 @@ export function guardResponse(ctx: Ctx, upstream: DGateUpstream): void | Promise
     if (call) watchCall(ctx, call, upstream);
     else filterResponse(ctx, upstream, message);
     if (message !== undefined) watchTasks(ctx, upstream, message);
+    else watchStreamedTasks(ctx, upstream);
     return sealSession(ctx, upstream);
 }

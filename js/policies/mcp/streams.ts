@@ -160,9 +160,10 @@ function rewriteJson(body: ReadableStream<Uint8Array>, marker: string, rewrite: 
 }
 
 /** Rewrites each JSON-RPC message that has the marker, in a JSON body or an event stream. */
-export function rewriteMessages(upstream: DGateUpstream, marker: string, rewrite: Rewrite): void {
+export function rewriteMessages(upstream: DGateUpstream, marker: string, rewrite: Rewrite, endsQuietly = false): void {
     const { body } = upstream;
     if (body === null) return;
-    const rewriting = { rewrite: (event: string) => rewriteData(event, marker, rewrite), marker, endsQuietly: false };
+    if (endsQuietly && isEventStream(upstream)) upstream.handleBodyError();
+    const rewriting = { rewrite: (event: string) => rewriteData(event, marker, rewrite), marker, endsQuietly };
     upstream.setBody(isEventStream(upstream) ? rewriteEvents(body, rewriting) : rewriteJson(body, marker, rewrite));
 }

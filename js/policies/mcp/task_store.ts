@@ -27,7 +27,7 @@ const RANDOM_ID = /^(?!.*0{8})([a-z]+[_-])?([\da-f]{8}-[\da-f]{4}-[47][\da-f]{3}
 // A server may accept other spellings of a UUID.
 const taskKey = (id: string): string => `mcp/task/${sha256(id.toLowerCase().replace(/urn:|uuid:|[\s{}-]/g, ""), "hex") as string}`;
 const ownerHash = (ctx: Ctx): string => (bindsSessions(ctx) ? (sha256(ownerOf(ctx), "hex") as string) : "");
-const needsOwner = (ctx: Ctx): boolean => ctx.options.rejectUnknownTasks === true && bindsSessions(ctx);
+const needsOwner = (ctx: Ctx): boolean => ctx.options.rejectUnknownTasks !== false && bindsSessions(ctx);
 const isCallers = (ctx: Ctx, { owner }: TaskRecord): boolean => (owner === "" ? !needsOwner(ctx) : owner === ownerHash(ctx));
 
 /** A session has an owner and a replica itself, and its GET stream names tasks by the server's IDs. */
@@ -74,7 +74,7 @@ export async function createTask(ctx: Ctx, id: string, endpoint: string | undefi
     const record = { owner: ownerHash(ctx), endpoint, ttl: lifetimeOf(ttlMs), at: Date.now() };
     const isStored = !sealsAll(ctx) && (await addRecord(keysOf(ctx, id), record).catch(warnUnstored));
     if (!isStored) await markUnrecorded(ctx);
-    if (!isStored && isInSession(ctx) && needsOwner(ctx)) throw new Error("mcp.rejectUnknownTasks needs a record for a task in a session");
+    if (!isStored && isInSession(ctx) && needsOwner(ctx)) throw new Error("a task in a session needs a record; raise limits.storage_entries if the store is half full");
     return { id, endpoint, shown: isStored || isInSession(ctx) ? id : await seal(ctx, { id, endpoint, isTask: true }) };
 }
 
@@ -86,6 +86,13 @@ async function readRecord(ctx: Ctx, key: string): Promise<TaskRecord | null> {
         if (bindsSessions(ctx)) throw error;
         return null;
     }
+}
+
+/** A resumed stream may repeat a task, even another caller's, so a record that exists keeps its owner. */
+export async function adoptStreamedTask(ctx: Ctx, id: string, endpoint: string | undefined, ttlMs: unknown): Promise<Task> {
+    const records = await Promise.all(keysOf(ctx, id).map((key) => readRecord(ctx, key)));
+    const isKnown = records.every((record) => record !== null) || records.some((record) => record !== null && isCallers(ctx, record));
+    return isKnown ? { id, endpoint, shown: id } : createTask(ctx, id, endpoint, ttlMs);
 }
 
 /** The server may extend a task's TTL, so a record lives as long as it is used. */

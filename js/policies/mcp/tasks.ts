@@ -6,8 +6,8 @@ import type { Message } from "./messages";
 import { encodeHeader, INTERNAL_ERROR, INVALID_PARAMS, RpcError } from "./messages";
 import type { Ctx } from "./options";
 import { bindsSessions } from "./sessions";
-import { rewriteMessages } from "./streams";
-import { createTask, findTask, isListed, type Task } from "./task_store";
+import { isEventStream, rewriteMessages } from "./streams";
+import { adoptStreamedTask, createTask, findTask, isListed, type Task } from "./task_store";
 
 const SEALED_TASKS = "policies.mcp.tasks";
 const TASKS_MAX = 256; // in one request
@@ -67,13 +67,13 @@ function mayCreateTask({ method, params }: Message): boolean {
 }
 
 /** The client gets a new task only when it can use it on every node. */
-async function adoptTask(ctx: Ctx, text: string, endpoint: string | undefined): Promise<string> {
+async function adoptTask(ctx: Ctx, text: string, endpoint: string | undefined, create: typeof createTask = createTask): Promise<string> {
     const response = JSON.parse(text) as Json | null;
     const result = response?.result;
     const created = result?.resultType === "task" ? result : result?.task;
     if (typeof created?.taskId !== "string") return text;
     try {
-        const { id, shown } = await createTask(ctx, created.taskId, endpoint, created.ttlMs ?? created.ttl);
+        const { id, shown } = await create(ctx, created.taskId, endpoint, created.ttlMs ?? created.ttl);
         return id === shown ? text : renameTasks(text, new Map([[id, shown]]));
     } catch (error) {
         // After an aborted stream, clients wait until their timeout. Without auth, only the replica is lost.
@@ -102,4 +102,13 @@ export function watchTasks(ctx: Ctx, upstream: DGateUpstream, message: Message):
         const { endpoint } = upstream;
         if (endpoint?.hasReplicas || bindsSessions(ctx)) rewriteMessages(upstream, MARKER, (text) => adoptTask(ctx, text, endpoint?.id));
     }
+}
+
+/** A GET stream has responses if the client resumes it, and in the HTTP+SSE transport. */
+export function watchStreamedTasks(ctx: Ctx, upstream: DGateUpstream): void {
+    const { method, headers } = ctx.request();
+    if (method !== "GET" || upstream.statusCode !== 200 || !bindsSessions(ctx)) return;
+    if (!isEventStream(upstream) && !headers.has("Last-Event-ID")) return;
+    const endpoint = upstream.endpoint?.id;
+    rewriteMessages(upstream, MARKER, (text) => adoptTask(ctx, filterTasks(ctx, text), endpoint, adoptStreamedTask), true);
 }

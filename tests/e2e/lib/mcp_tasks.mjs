@@ -12,8 +12,13 @@ export class TaskServer {
     tasks = new Map();
     streams = false;
     newId = randomUUID;
+    replayed = []; // the results on a GET stream
 
     handler = async (req, res) => {
+        if (req.method === 'GET') {
+            const events = this.replayed.map((result, id) => `data: ${JSON.stringify({ jsonrpc: '2.0', id, result })}\n\n`);
+            return res.writeHead(200, { 'Content-Type': 'text/event-stream' }).end(events.join(''));
+        }
         const { id, method, params } = await json(req);
         const isMirrored = params.taskId === undefined || (req.headers['mcp-name'] ?? params.taskId) === params.taskId;
         const result = isMirrored ? this.#resultOf(method, params) : undefined;

@@ -22,7 +22,11 @@ function clientOf(gateway, key) {
         const name = params.name ?? params.taskId;
         return send(method, { ...params, _meta: META }, { 'MCP-Protocol-Version': TASK_VERSION, 'Mcp-Method': method, ...(name && { 'Mcp-Name': name }) });
     }
-    return { post, send, call, start: async () => (await call('tools/call', { name: 'read' })).result.taskId };
+    const resume = async () => {
+        const { text } = await gateway.proxy('/mcp', { headers: { Authorization: `Bearer ${key}`, 'Last-Event-ID': '1' } });
+        return text.match(/\{.*/g).map((line) => JSON.parse(line).result);
+    };
+    return { post, send, call, resume, start: async () => (await call('tools/call', { name: 'read' })).result.taskId };
 }
 
 /** The second replica responds with event streams. */
@@ -41,6 +45,7 @@ async function begin(t, { policies, limits, count = 2 } = {}) {
     return { gateway, servers, ada, bob };
 }
 
+const LENIENT = { tools: ['read'], rejectUnknownTasks: false };
 const CASES = {
     'stored records': { sealed: [false] },
     'no shared store': { sealed: [true], policies: { mcp: { tools: ['read'], sessionSalt: 's'.repeat(32) } } },
@@ -67,8 +72,9 @@ for (const [name, options] of Object.entries(CASES)) {
 }
 
 for (const name of ['no shared store', 'a store that fills']) {
-    test(`a guessed ID does not pass, but a random one of an earlier release does, with ${name}`, async (t) => {
-        const { servers: [server], ada, bob } = await begin(t, { ...CASES[name], count: 1 });
+    test(`without rejectUnknownTasks, a random ID passes and a guessed one does not, with ${name}`, async (t) => {
+        const policies = { mcp: { ...LENIENT, ...CASES[name].policies?.mcp } };
+        const { servers: [server], ada, bob } = await begin(t, { ...CASES[name], policies, count: 1 });
         server.newId = () => String(server.tasks.size).padStart(server.tasks.size % 2 ? 32 : 1, '0');
         for (let i = 0; i < 6; i++) assert.ok((await ada.call('tasks/get', { taskId: await ada.start() })).result);
         for (const taskId of server.tasks.keys()) assert.deepEqual((await bob.call('tasks/cancel', { taskId })).error, NOT_FOUND);
@@ -101,8 +107,8 @@ test('a full store opens no task to others, and fails a call only without the sa
     assert.deepEqual((await bob.call('tasks/get', { taskId: '2' })).error, NOT_FOUND);
 });
 
-test('other spellings do not pass the check, but a task of an earlier release does', async (t) => {
-    const { servers, ada, bob } = await begin(t, { count: 1 });
+test('other spellings do not pass the check', async (t) => {
+    const { ada, bob } = await begin(t, { count: 1 });
     const id = await ada.start();
     for (const taskId of [id.toUpperCase(), [id]]) assert.deepEqual((await bob.send('tasks/get', { taskId })).error, NOT_FOUND);
     const cases = [
@@ -113,9 +119,6 @@ test('other spellings do not pass the check, but a task of an earlier release do
     ];
     for (const [method, params, headers] of cases)
         assert.equal((await bob.post(`{"jsonrpc":"2.0","id":1,"method":"${method}","params":${params}}`, headers)).status, 400, params);
-    assert.ok((await ada.send('initialize', {})).session);
-    servers[0].tasks.set('old', { taskId: 'old' });
-    assert.equal((await ada.call('tasks/get', { taskId: 'old' })).result.taskId, 'old');
 });
 
 test('revision 2025-11-25: callers list and get only their tasks, and sessions may repeat an ID', async (t) => {
@@ -133,10 +136,8 @@ test('revision 2025-11-25: callers list and get only their tasks, and sessions m
     }
 });
 
-const STRICT = { tools: ['read'], rejectUnknownTasks: true };
-
-test('rejectUnknownTasks passes only tasks with a known owner', async (t) => {
-    const { gateway, servers: [server], ada, bob } = await begin(t, { policies: { mcp: STRICT }, limits: { storage_entries: 6 }, count: 1 });
+test('only tasks with a known owner pass', async (t) => {
+    const { gateway, servers: [server], ada, bob } = await begin(t, { limits: { storage_entries: 6 }, count: 1 });
     const session = { 'Mcp-Session-Id': (await ada.send('initialize', {})).session };
     const startInSession = () => ada.send('tools/call', { name: 'read', task: {} }, session);
     const own = (await startInSession()).result.task.taskId;
@@ -153,15 +154,25 @@ test('rejectUnknownTasks passes only tasks with a known owner', async (t) => {
     for (const id of server.tasks.keys()) assert.deepEqual((await bob.call('tasks/get', { taskId: id })).error, NOT_FOUND);
     assert.equal((await startInSession()).error.code, -32603);
 
-    const tools = mcpRoute('tools', { mcp: { ...STRICT, tools: ['plain'] } }, { service: undefined });
+    const tools = mcpRoute('tools', { mcp: { rejectUnknownTasks: true, tools: ['plain'] } }, { service: undefined });
     await gateway.put('route', { name: 'plain', paths: ['/plain'], methods: ['GET'], service: 'server' });
     assertError(await gateway.admin('PUT', '/api/v1/route', tools), invalid('policies.mcp.rejectUnknownTasks', 'invalid_value'));
 });
 
-test('rejectUnknownTasks rejects a task from before the route had auth', async (t) => {
-    const { gateway, ada, bob } = await begin(t, { policies: { mcp: STRICT, auth: null } });
+test('a task from before the route had auth is rejected', async (t) => {
+    const { gateway, ada, bob } = await begin(t, { policies: { auth: null } });
     const taskId = await ada.start();
     assert.equal((await ada.call('tasks/get', { taskId })).result.taskId, taskId);
-    await gateway.put('route', mcpRoute('mcp', { mcp: STRICT }));
+    await gateway.put('route', mcpRoute('mcp'));
     assert.deepEqual((await bob.call('tasks/get', { taskId })).error, NOT_FOUND);
+});
+
+test('a task that arrives on a GET stream belongs to the first caller that gets it', async (t) => {
+    const { servers: [server], ada, bob } = await begin(t, { count: 1 });
+    const taskId = server.newId();
+    server.tasks.set(taskId, { taskId });
+    server.replayed = [{ task: { taskId } }, { tasks: [{ taskId }, { taskId: 'unknown' }] }];
+    for (const client of [ada, ada, bob]) assert.deepEqual(await client.resume(), [{ task: { taskId } }, { tasks: client === ada ? [{ taskId }] : [] }]);
+    assert.equal((await ada.send('tasks/get', { taskId })).result.taskId, taskId);
+    assert.deepEqual((await bob.send('tasks/get', { taskId })).error, NOT_FOUND);
 });

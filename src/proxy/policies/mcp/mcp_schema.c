@@ -65,7 +65,7 @@ static const struct policies_field fields[] = {
             "store; a change ends all sessions"},
     {.path = "mcp.rejectUnknownTasks",
      .type = POLICIES_BOOL,
-     .default_value = "false",
+     .default_value = "true",
      .doc = "with a service and auth: reject a task ID whose owner the gateway does not know"},
 };
 
