@@ -272,3 +272,42 @@ test('client disconnects and oversized responses leave nothing behind', async ()
         assert.equal(requests.length, 4);
     });
 });
+
+test("a proxy's headers separate users and URLs, but not addresses or requests", () => withCache({}, fresh('page '), async (gateway, requests, put) => {
+    let round = 1;
+    const isShared = async (name) => {
+        const get = (value) => gateway.proxy(`/${round}/${name}`, { headers: { [name]: value } });
+        return (await get('ada')).text === (await get('bob')).text;
+    };
+    const users = ['Remote-User', 'remote_user', 'X-Forwarded-User', 'X-Auth-Request-Email', 'Tailscale-User-Login', 'Cf-Access-Authenticated-User-Email'];
+    const urls = ['X-Original-URL', 'X-Forwarded-Prefix'];
+    const others = ['CF-Ray', 'CF-Connecting-IP', 'X-Forwarded-For', 'X-Forwarded-Server', 'True-Client-IP'];
+    for (const name of [...users, ...urls, ...others]) assert.equal(await isShared(name), others.includes(name), name);
+    round++;
+    await put({ policies: { cache: { perCaller: false } } });
+    for (const name of [...users, ...urls]) assert.equal(await isShared(name), users.includes(name), name);
+}, { config: { workers: 1, proxy: { trusted_proxies: ['127.0.0.1'] } } }));
+
+test('the upstream decides an If-Match or If-Unmodified-Since that the cached response fails', () => {
+    const [OLD, NEW] = ['Mon, 01 Jan 2024 00:00:00 GMT', 'Tue, 02 Jan 2024 00:00:00 GMT'];
+    let version = 'v1';
+    const handler = ({ headers }, res) => {
+        const fails = (headers['if-match'] ?? `"${version}"`) !== `"${version}"` || headers['if-unmodified-since'] === OLD;
+        res.writeHead(fails ? 412 : 200, { ETag: `"${version}"`, 'Last-Modified': NEW, 'Cache-Control': 'max-age=600' }).end(fails ? '' : version);
+    };
+    return withCache({}, handler, async (gateway, requests) => {
+        const send = async (headers) => {
+            const { status, text } = await gateway.proxy('/a', { headers });
+            return [status, text, requests.length];
+        };
+        assert.deepEqual(await send({ 'If-Match': '"v0"' }), [412, '', 1]);
+        assert.deepEqual(await send({ 'If-Match': '"v1"' }), [200, 'v1', 2]);
+        for (const headers of [{}, { 'If-Match': '"v0", "v1"' }, { 'If-Match': '*' }, { 'If-Unmodified-Since': NEW }]) assert.deepEqual(await send(headers), [200, 'v1', 2]);
+        assert.deepEqual(await send({ 'If-Match': '"v0"', Range: 'bytes=1-' }), [412, '', 3]);
+        assert.deepEqual(await send({ 'If-Match': 'W/"v1"' }), [412, '', 4]);
+        assert.deepEqual(await send({ 'If-Unmodified-Since': OLD }), [412, '', 5]);
+        assert.deepEqual(await send({}), [200, 'v1', 5]);
+        version = 'v2';
+        assert.deepEqual(await send({ 'If-Match': '"v2"' }), [200, 'v2', 6]);
+    }, { config: { workers: 1 } });
+});

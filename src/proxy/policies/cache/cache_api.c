@@ -9,6 +9,7 @@
 #include "core/codec/http/byte_ranges.h"
 #include "core/codec/http/cache_control.h"
 #include "core/codec/http/credential_name.h"
+#include "core/codec/http/front_proxy.h"
 #include "core/codec/json/json.h"
 #include "core/credentials/credential.h"
 #include "core/shm/node_cache_api.h"
@@ -207,8 +208,9 @@ static bool has_credential(const struct script_http_cache_request *q, struct str
 {
     for (uint32_t i = 0; i < q->headers.n; i++) {
         const struct str name = q->headers.v[i].name;
-        if (str_eq_nocase(name, STR("Authorization")) ||
-            (credential_name_matches(name) && !str_has_item(vary, name)))
+        const bool is_personal =
+            credential_name_matches(name) || front_proxy_classify(name) == FRONT_PROXY_USER;
+        if (str_eq_nocase(name, STR("Authorization")) || (is_personal && !str_has_item(vary, name)))
             return true;
     }
     return q->is_personal && !names_caller(q);

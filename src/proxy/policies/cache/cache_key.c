@@ -4,6 +4,7 @@
 #include "config/model/services/service_upstream.h"
 #include "core/base/hash_owner.h"
 #include "core/codec/http/credential_name.h"
+#include "core/codec/http/front_proxy.h"
 #include "core/codec/url.h"
 #include "core/credentials/credential.h"
 #include "core/shm/node_http_cache.h"
@@ -28,6 +29,7 @@ enum { KEY_MAX = 8192 };
 /* Tags that start the repeatable parts. */
 static const struct str caller_part = {"caller", 6};
 static const struct str credential_part = {"credential", 10};
+static const struct str forwarded_part = {"forwarded", 9};
 static const struct str set_part = {"set", 3};
 static const struct str removed_part = {"removed", 7};
 
@@ -193,7 +195,8 @@ static bool put_credentials(const struct proxy_request *r, const struct cache_ru
     bool fits = true;
     for (uint32_t i = 0; fits && i < sent->n; i++) {
         const struct http_header *f = &sent->v[i];
-        if (credential_name_matches(f->name) || cache_rules_names_credential(rules, f->name))
+        if (credential_name_matches(f->name) || cache_rules_names_credential(rules, f->name) ||
+            (f->id == HTTP_HEADER_OTHER && front_proxy_classify(f->name) == FRONT_PROXY_USER))
             fits = put_header(r, key, credential_part, f);
     }
     return fits;
@@ -211,6 +214,20 @@ static bool put_caller(const struct proxy_request *r, struct cache_key *key)
     return put(key, caller != NULL ? caller->id : (struct str){0}) &&
            (caller == NULL || proxy_policy_caller_key(proxy_request_origin(r), put_part, key)) &&
            put(key, proxy_mtls_certificate(r)) && put_credentials(r, rules, key);
+}
+
+/* An upstream may choose a page or build its links by X-Original-URL or X-Forwarded-Prefix. Many
+ * proxies pass on those of the client, who could then poison the entry of the URL. */
+static bool put_forwarded_url(const struct proxy_request *r, struct cache_key *key)
+{
+    const struct http_headers *sent = &r->down->request->headers;
+    bool fits = true;
+    for (uint32_t i = 0; r->is_behind_proxy && fits && i < sent->n; i++) {
+        const struct http_header *f = &sent->v[i];
+        if (f->id == HTTP_HEADER_OTHER && front_proxy_classify(f->name) == FRONT_PROXY_URL)
+            fits = put_header(r, key, forwarded_part, f);
+    }
+    return fits;
 }
 
 /* --- header changes --- */
@@ -300,7 +317,7 @@ bool cache_key_build(struct proxy_request *r, struct cache_key *ret)
     /* The primary key starts with its length, so a secondary key cannot be mistaken for part of
      * it. */
     if (key.bytes == NULL || !put_number(&key, 0) || !put_url(r, &key) || !put_caller(r, &key) ||
-        !put_changes(r, &key) || !put_configured_vary(r, &key))
+        !put_forwarded_url(r, &key) || !put_changes(r, &key) || !put_configured_vary(r, &key))
         return false;
     const uint32_t primary_len = (uint32_t)key.len;
     memcpy(key.bytes + sizeof(primary_len), &primary_len, sizeof(primary_len));

@@ -54,6 +54,8 @@ static void read_conditions(struct proxy_request *r)
     struct cache_request *c = cache_state_of(r);
     c->if_none_match = http_head_value(&r->headers, STR("If-None-Match"));
     c->if_modified_since = http_head_value(&r->headers, STR("If-Modified-Since"));
+    c->if_match = http_head_value(&r->headers, STR("If-Match"));
+    c->if_unmodified_since = http_head_value(&r->headers, STR("If-Unmodified-Since"));
     c->range = http_head_value(&r->headers, STR("Range"));
     c->if_range = http_head_value(&r->headers, STR("If-Range"));
 }
@@ -191,6 +193,8 @@ static enum proxy_action look_up(struct proxy_request *r, const void *config)
             return cache_state_of(r) != NULL ? forward(r, CACHE_RESULT_BYPASS)
                                              : proxy_error_out_of_memory(r);
     } else if (cache_state_of(r)->is_background) {
+        (void)http_head_remove(&r->headers, STR("If-Match"));
+        (void)http_head_remove(&r->headers, STR("If-Unmodified-Since"));
         (void)!cache_storage_find(r);
         return fetch(r);
     } else if (cache_state_of(r)->waits) {
@@ -198,7 +202,8 @@ static enum proxy_action look_up(struct proxy_request *r, const void *config)
             return PROXY_SUSPEND;
         proxy_request_timer_clear(r);
     }
-    return cache_storage_find(r) ? use_cached(r) : fetch_once(r);
+    cache_state_of(r)->is_found = cache_storage_find(r) && cache_response_is_expected(r);
+    return cache_state_of(r)->is_found ? use_cached(r) : fetch_once(r);
 }
 
 /* --- the upstream response --- */

@@ -18,17 +18,18 @@ static struct str opaque(struct str tag)
     return str_starts(tag, STR("W/")) ? str_skip(tag, 2) : tag;
 }
 
-/* Returns true if the list has tag (RFC 9110 section 13.1.2). Entity tags may contain commas. */
-static bool has_tag(struct str list, struct str tag)
+/* Returns true if the list has tag (RFC 9110 section 8.8.3.2). Entity tags may contain commas. */
+static bool has_tag(struct str list, struct str tag, bool is_strong)
 {
-    const struct str wanted = opaque(tag);
+    const struct str wanted = is_strong ? tag : opaque(tag);
     if (str_eq(str_trim(list), STR("*")))
         return true;
     for (size_t from = str_index(list, '"', 0); from < list.len;) {
         const size_t to = str_index(list, '"', from + 1);
         if (to == list.len)
             return false;
-        if (str_eq(str_slice(list, from, to + 1), wanted))
+        const bool is_weak = str_ends(str_slice(list, 0, from), STR("W/"));
+        if (str_eq(str_slice(list, from, to + 1), wanted) && !(is_strong && is_weak))
             return true;
         from = str_index(list, '"', to + 1);
     }
@@ -52,7 +53,7 @@ static bool is_not_modified(struct str if_none_match, struct str if_modified_sin
     if (if_none_match.len == 0)
         return if_modified_since.len > 0 && is_unchanged_since(if_modified_since, fields);
     const struct str tag = http_head_value(fields, STR("ETag"));
-    return tag.len > 0 && has_tag(if_none_match, tag);
+    return tag.len > 0 && has_tag(if_none_match, tag, false);
 }
 
 bool cache_response_is_not_modified(const struct proxy_request *r,
@@ -66,6 +67,15 @@ bool cache_response_satisfies(const struct http_headers *request, const struct h
 {
     return is_not_modified(http_head_value(request, STR("If-None-Match")),
                            http_head_value(request, STR("If-Modified-Since")), fields);
+}
+
+bool cache_response_is_expected(const struct proxy_request *r)
+{
+    const struct cache_request *c = cache_state_of(r);
+    const struct http_headers *fields = &c->entry.fields;
+    if (c->if_match.len > 0)
+        return has_tag(c->if_match, http_head_value(fields, STR("ETag")), true);
+    return c->if_unmodified_since.len == 0 || is_unchanged_since(c->if_unmodified_since, fields);
 }
 
 void cache_response_make_304(struct http_head *head)

@@ -113,10 +113,12 @@ static bool has_vary_star(const struct http_headers *fields)
 
 static bool is_allowed(const struct cache_rules_response *a, const struct cache_control *c)
 {
-    const bool is_final = a->status >= 200 && a->status != 206 && a->status != 304;
+    /* These depend on the request's conditions or range, which are not in the key. */
+    const bool is_conditional =
+        a->status == 206 || a->status == 304 || a->status == 412 || a->status == 416;
     const bool no_store = c->no_store && !(c->must_understand && is_understood(a->status));
     const bool is_permitted = !a->needs_permission || cache_rules_permits_sharing(c);
-    return is_final && !no_store && !c->is_private && is_permitted &&
+    return a->status >= 200 && !is_conditional && !no_store && !c->is_private && is_permitted &&
            (!c->must_understand || is_understood(a->status)) && !is_unshareable(a->fields) &&
            !has_vary_star(a->fields);
 }

@@ -50,6 +50,8 @@ struct cache_request {
     struct buf record;        /* the entry being stored; empty: none */
     struct str if_none_match; /* the client's preconditions and range; empty if absent */
     struct str if_modified_since;
+    struct str if_match;
+    struct str if_unmodified_since;
     struct str range;
     struct str if_range;
 };
