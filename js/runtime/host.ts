@@ -244,6 +244,7 @@ export interface Host {
     firstEventTimeout(handle: number, ms?: number): number;
     failFast(handle: number, isOn?: boolean): boolean;
     removeCredentials(handle: number): void;
+    hideClient(handle: number): void;
     removeTrailers(handle: number): void;
     fieldSetPrivate(handle: number, side: Side, name: string, value: string): void;
     retry(handle: number): boolean;

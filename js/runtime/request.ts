@@ -146,6 +146,10 @@ export class Request {
         this.#query = undefined;
     }
 
+    hideClient(): void {
+        host.hideClient(this.#handle);
+    }
+
     removeTrailers(): void {
         host.removeTrailers(this.#handle);
     }

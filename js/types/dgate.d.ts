@@ -160,6 +160,11 @@ interface DGateRequest {
     pinEndpoint(id?: string): void;
     /** Removes Authorization, Cookie, and the headers and query parameters that `auth` reads. */
     removeCredentials(): void;
+    /**
+     * In a requestModifier: the upstream gets its own Host, and no header with the client's address
+     * or identity from the gateway or a proxy in front of it. The `headers` policy can set them.
+     */
+    hideClient(): void;
     /** In a requestModifier: discards the client's trailers, which modules cannot read. */
     removeTrailers(): void;
     /** Removes the values of a header that the client has sent. Those of modules and policies stay. */

@@ -362,6 +362,8 @@ struct script_stream_ops {
     bool (*retry)(void *user);
     /* Removes the client's credentials from the exchange. Returns false at the arena's limit. */
     bool (*remove_credentials)(void *user);
+    /* request().hideClient() */
+    void (*hide_client)(void *user);
     /* A module sets or deletes that request header: removes the client's other spellings and
      * trailers of it. Returns false at the arena's limit. May be NULL. */
     bool (*claim_header)(void *user, struct str name);
@@ -472,6 +474,7 @@ struct script_exchange {
     uint32_t default_timeout_ms;     /* replaces the server's upstream timeouts; 0: not set */
     uint32_t first_event_timeout_ms; /* of an attempt, up to its first watched event; 0: none */
     bool fails_fast;                 /* as if the service had failFast */
+    bool hides_client;               /* a module has called hideClient() */
     const char *error_code;          /* of the failure that errorHandler gets */
 
     /* The upstream response, available while a responseModifier runs. */

@@ -94,9 +94,8 @@ async function attachSignature(ctx: Context, request: DGateRequest, options: Sig
     // A caller must not use the key's rights for AWS's options, such as a guardrail or a surcharge.
     for (const name of request.headers.keys()) if (/^x[-_]amzn?[-_]/.test(name)) request.headers.del(name);
     for (const name of request.query.keys()) request.query.del(name);
-    const host = ctx.route().preserveHost ? request.host : authority;
     const body = ctx.request().readBody(); // so spelled, the compiler knows that no response is buffered
-    const signed = { method: "POST", host, path: base + encodeURI(path), query, headers: [], payloadHash: sha256(body, "hex") };
+    const signed = { method: "POST", host: authority, path: base + encodeURI(path), query, headers: [], payloadHash: sha256(body, "hex") };
     const headers = new Map(asProviderError(() => signV4(options, signed)));
     for (const [name, value] of headers) request.setPrivateHeader(name, value);
     return headers.get("x-amz-security-token") ?? (headers.get("Authorization") as string);

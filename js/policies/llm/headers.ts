@@ -3,32 +3,6 @@
 // With these a caller would send its key, choose the account that pays, or reach another endpoint.
 const REMOVED_HEADER = /^((x[-_]|x[-_]goog[-_])?api[-_]key|openai[-_](organization|project)|anthropic[-_](workspace|user[-_]profile)[-_]id|x[-_](http[-_])?method([-_]override)?)$/;
 
-// The tokens, identities and addresses that front proxies add. Each also stands for longer names.
-const FRONT_PROXY_PREFIXES = [
-    "cf-(?!aig-)", // Cloudflare, except for the options of its AI Gateway
-    "cloudfront-",
-    "x-amzn-(oidc|mtls|ava)-",
-    "x-goog-(iap|authenticated-user)-",
-    "x-(serverless|original)-authorization",
-    "x-(apigateway|endpoint)-api-userinfo",
-    "x-ms-(token-|client-principal)",
-    "x-azure-(clientip|socketip|fdid)",
-    "x-arr-clientcert",
-    "x-forwarded-(?!(for|host|proto|port|prefix)$)", // DGate sets those
-    "x-auth-request-",
-    "x-(pomerium|authentik|vouch|webauth|consumer|credential)-",
-    "x-(access-token|id-token|userinfo|jwt-)",
-    "(x-)?remote-(user|groups|name|email)",
-    "tailscale-",
-    "teleport-jwt-",
-    "oidc-",
-    "(x-)?(ssl-client-|client-cert)",
-    "(true|fastly|fly|x)-client-ip",
-    "x-original-forwarded-for",
-    "x-envoy-external-address",
-];
-const FRONT_PROXY_HEADER = new RegExp(`^(?:${FRONT_PROXY_PREFIXES.join("|").replaceAll("-", "[-_]")})`);
-
 // These name the provider's account, or describe its host, which a client would take for the gateway's.
 const HIDDEN_HEADERS = new Set([
     "openai-organization",
@@ -51,11 +25,11 @@ const REQUEST_IDS = ["request-id", "x-amzn-requestid", "apim-request-id", "x-req
 export function cleanRequestHeaders(request: DGateRequest): void {
     const { headers } = request;
     request.removeCredentials();
+    request.hideClient();
     for (const name of headers.keys()) {
         // The gateway must be able to read the usage, and the client gets the decoded body anyway.
         if (name === "accept-encoding") headers.set(name, "identity");
         else if (REMOVED_HEADER.test(name)) headers.del(name);
-        else if (FRONT_PROXY_HEADER.test(name)) request.removeClientHeader(name);
     }
     headers.set("Content-Type", "application/json"); // as a form, the same bytes could name another model
 }

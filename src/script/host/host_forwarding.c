@@ -133,6 +133,18 @@ static JSValueRef remove_credentials(HOST_PARAMETERS)
     return JSValueMakeUndefined(ctx);
 }
 
+/* hideClient(handle) */
+static JSValueRef hide_client(HOST_PARAMETERS)
+{
+    const struct script_run *r = proxied_run(ctx, argc, argv, exception);
+    if (r == NULL)
+        return JSValueMakeUndefined(ctx);
+    if (!r->calling || r->function != SCRIPT_REQUEST_MODIFIER)
+        return jsvalue_throw(ctx, exception, "only a requestModifier can hide the client");
+    r->x->stream_ops->hide_client(r->x->stream_user);
+    return JSValueMakeUndefined(ctx);
+}
+
 /* removeTrailers(handle) */
 static JSValueRef remove_trailers(HOST_PARAMETERS)
 {
@@ -200,6 +212,7 @@ const struct host_function host_forwarding_functions[] = {
     {"firstEventTimeout", first_event_timeout},
     {"failFast", fail_fast},
     {"removeCredentials", remove_credentials},
+    {"hideClient", hide_client},
     {"removeTrailers", remove_trailers},
     {"retry", retry},
     {"errorCode", error_code},

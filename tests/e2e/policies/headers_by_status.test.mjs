@@ -44,3 +44,22 @@ test('a rule applies only to the statuses that it lists', () => withUpstream(ups
     assertError(await put({ status: 200, set: { 'Content-Length': '1' } }), invalid(`${at}.set.Content-Length`, 'invalid_value'));
     assert.match((await put({ status: 200, set: { A: '{typo}' } })).text, /byStatus\[0\].set.A.*unknown variable/);
 })));
+
+test('only byStatus makes an error cacheable', () => withUpstream(upstream, (url) => withGateway({
+    workers: 1, proxy: { global_headers: { 'CDN-Cache-Control': 'max-age=60', 'X-Global': '1' } },
+}, async (gateway) => {
+    const [FUTURE, PAST, YEAR] = ['Thu, 31 Dec 2099 23:55:55 GMT', 'Thu, 01 Jan 1970 00:00:01 GMT', 'public, max-age=31536000, immutable'];
+    await gateway.put('service', { name: 's', urls: [url], retries: 0 });
+    const put = (response) => gateway.put('route', { name: 'r', paths: ['/**'], service: 's', policies: { headers: { response } } });
+    const seen = async (path) => {
+        const { headers } = await gateway.proxy(path);
+        return ['cache-control', 'expires', 'cdn-cache-control', 'x-global'].map((name) => headers[name]);
+    };
+    await put({ set: { 'cache-control': YEAR }, add: { Expires: FUTURE }, byStatus: [{ status: 410, set: { 'Cache-Control': YEAR } }] });
+    for (const path of ['/200', '/308']) assert.deepEqual(await seen(path), [YEAR, FUTURE, 'max-age=60', '1']);
+    for (const [path, control] of [['/400', 'max-age=600'], ['/reset', undefined], ['/410', YEAR]]) assert.deepEqual(await seen(path), [control, undefined, undefined, '1']);
+    for (const [value, applies] of [['no-store', true], ['no-cache', true], ['private', true], ['public, max-age=0', true], ['private, max-age=9', false], ['public', false], ['max-age=0, s-maxage=9', false]]) {
+        await put({ set: { 'Cache-Control': value, Expires: PAST } });
+        assert.deepEqual((await seen('/500')).slice(0, 2), [applies ? value : 'max-age=600', PAST], value);
+    }
+})));

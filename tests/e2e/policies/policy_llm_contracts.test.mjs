@@ -252,6 +252,20 @@ test("front proxies' headers stay at the gateway, unless the route sets them", a
     assert.deepEqual([headers['cf-access-client-id'], headers['cf-access-client-secret'], headers['cf-aig-cache-ttl']], ['policy', 'module', '60']);
 });
 
+test('a provider gets its own Host, and nothing about the caller but what headers sets', async () => {
+    const caller = await begin();
+    const described = async (policies) => {
+        await rig.route('ai', { one: [A] }, policies, { preserveHost: true });
+        assert.equal((await caller.post(CHAT, { model: 'one' })).status, 200);
+        const { headers } = rig.requests.at(-1);
+        assert.notEqual(headers.host, new URL(rig.gateway.proxyUrl).host);
+        return Object.keys(headers).filter((name) => /^x-(forwarded|real|dgate)-/.test(name));
+    };
+    assert.deepEqual(await described({}), []);
+    const set = { 'X-Forwarded-For': '{client}', 'X-DGate-Caller': '{caller}' };
+    assert.deepEqual(await described({ headers: { request: { set } } }), ['x-forwarded-for', 'x-dgate-caller']);
+});
+
 // The ways in which a client gets an encrypted item.
 const eventsOf = ({ text }) => text.match(/^data: .*/gm).map((line) => JSON.parse(line.slice(5)));
 const TURNS = [

@@ -119,6 +119,10 @@ function requestHeaders(headers: Header[], context: Context): Fields | undefined
     return present({ ...headerChanges(plain, context), secrets: listed(secrets) });
 }
 
+function isCachingHeader(name: string, value: string): boolean {
+    return /^expires$/i.test(name) ? Date.parse(value) > Date.now() : /(cache|^surrogate)-control$/i.test(name) && /max-?age=0*[1-9]/i.test(value) && !/no-(store|cache)/i.test(value);
+}
+
 function responseHeaders(headers: Header[], context: Context): Fields | undefined {
     const onSuccess = present(
         headerChanges(
@@ -130,6 +134,10 @@ function responseHeaders(headers: Header[], context: Context): Fields | undefine
         headers.filter((header) => !header.skipsErrors),
         context,
     );
+    for (const { name, value, skipsErrors } of headers) {
+        if (value && !skipsErrors && isCachingHeader(name, constantOf(value) ?? ""))
+            context.report.note(context.at, `errors do not get ${name}, so that no cache keeps them; byStatus can set it`);
+    }
     return present({ ...onAll, byStatus: onSuccess && [{ status: ["2xx", "3xx"], ...onSuccess }] });
 }
 

@@ -1,6 +1,9 @@
 #include "core/codec/http/cache_control.h"
 
 #include "core/base/container.h"
+#include "core/base/now.h"
+#include "core/base/time_units.h"
+#include "core/codec/http/http_date.h"
 
 const struct cache_control cache_control_none = {
     .max_age = CACHE_CONTROL_NONE,
@@ -101,4 +104,26 @@ struct cache_control cache_control_parse(const struct http_headers *headers)
             cache_control_add(&c, f->value);
     }
     return c;
+}
+
+static bool directives_permit_reuse(struct str value)
+{
+    struct cache_control c = cache_control_none;
+    cache_control_add(&c, value);
+    if (c.no_store || c.no_cache)
+        return false;
+    if (c.max_age > 0 || c.s_maxage > 0 || c.stale_while_revalidate > 0)
+        return true;
+    return c.max_age != 0 && c.s_maxage != 0 && !c.is_private;
+}
+
+bool cache_control_permits_reuse(struct str name, struct str value)
+{
+    int64_t end_s = 0;
+    if (str_eq_nocase(name, STR("Expires")))
+        return http_date_parse(value, &end_s) && end_s > now_wall_ms() / MS_PER_S;
+    /* CDNs have names of their own, such as CDN-Cache-Control (RFC 9213). */
+    return (str_ends_nocase(name, STR("Cache-Control")) ||
+            str_eq_nocase(name, STR("Surrogate-Control"))) &&
+           value.len > 0 && directives_permit_reuse(value);
 }

@@ -33,6 +33,10 @@ void cache_control_add(struct cache_control *c, struct str value);
 /* Parses and merges all Cache-Control headers. */
 struct cache_control cache_control_parse(const struct http_headers *headers);
 
+/* Returns true for a response header, such as Cache-Control or Expires, whose value could let a
+ * cache reuse the response. */
+bool cache_control_permits_reuse(struct str name, struct str value);
+
 extern const struct cache_control cache_control_none;
 
 #endif

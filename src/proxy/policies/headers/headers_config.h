@@ -23,6 +23,11 @@ bool headers_config_apply(const struct headers_config *h, policy_template_fn fin
                           struct arena *a, struct http_headers *fields)
     __attribute__((warn_unused_result));
 
+/* The same, without the changes that would let a cache reuse the response. */
+bool headers_config_apply_to_error(const struct headers_config *h, policy_template_fn find,
+                                   const void *user, struct arena *a, struct http_headers *fields)
+    __attribute__((warn_unused_result));
+
 /* Only removes: the headers of "remove" and "set". */
 void headers_config_remove(const struct headers_config *h, struct http_headers *fields);
 

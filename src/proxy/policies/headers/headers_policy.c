@@ -69,14 +69,18 @@ static bool apply_row(const struct proxy_request *r, const struct row *row, enum
                       struct http_headers *fields)
 {
     const struct headers_config *h = row->changes[d];
-    if (h != NULL && d == REQUEST && r->hides_caller) {
+    struct arena *a = &r->down->arena;
+    if (h == NULL)
+        return true;
+    if (d == REQUEST && r->hides_caller) {
         headers_config_remove(h, fields); /* any value may be a credential */
         return true;
     }
-    return h == NULL ||
-           (headers_config_apply(h, request_variable_find, r, &r->down->arena, fields) &&
-            (d == REQUEST || row->by_status == NULL ||
-             status_headers_apply(row->by_status, r, fields)));
+    const bool fits = d == RESPONSE && r->response.head_status >= 400
+                          ? headers_config_apply_to_error(h, request_variable_find, r, a, fields)
+                          : headers_config_apply(h, request_variable_find, r, a, fields);
+    return fits && (d == REQUEST || row->by_status == NULL ||
+                    status_headers_apply(row->by_status, r, fields));
 }
 
 static bool apply(const struct proxy_request *r, const struct changes *c, enum direction d,

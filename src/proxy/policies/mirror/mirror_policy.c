@@ -17,6 +17,7 @@
 #include "proxy/policies/policy_table.h"
 #include "proxy/policy_api/policy.h"
 #include "proxy/request/forward/proxy_balancer.h"
+#include "proxy/request/forward/proxy_headers.h"
 #include "proxy/request/forward/proxy_origin.h"
 #include "proxy/request/modules/added_credentials.h"
 #include "proxy/request/proxy_policy.h"
@@ -185,7 +186,8 @@ static bool build_head(const struct proxy_request *r, const struct catalog_servi
                              &head->target))
         return false;
     head->scheme = url->secure ? STR("https") : STR("http");
-    head->authority = proxy_request_target(r)->model->preserve_host && received->authority.len > 0
+    head->authority = proxy_request_target(r)->model->preserve_host &&
+                              received->authority.len > 0 && !proxy_headers_hide_client(r)
                           ? received->authority
                           : url->authority;
     if (r->upstream_host.len > 0)

@@ -229,7 +229,8 @@ __attribute__((always_inline)) static inline bool describe(struct proxy_request 
         .authority = url->authority,
         .upgrade = proxy_headers_upgrade(received),
     };
-    if (proxy_request_target(r)->model->preserve_host && received->authority.len > 0)
+    if (proxy_request_target(r)->model->preserve_host && received->authority.len > 0 &&
+        !proxy_headers_hide_client(r))
         head->authority = received->authority;
     if (r->upstream_host.len > 0)
         head->authority = r->upstream_host;

@@ -5,6 +5,7 @@
 #include "config/model/model.h"
 #include "core/base/container.h"
 #include "core/codec/content_coding.h"
+#include "core/codec/http/cache_control.h"
 #include "core/codec/http/forwarded.h"
 #include "proxy/catalog/catalog_route.h"
 #include "proxy/policy_api/header_names.h"
@@ -304,7 +305,7 @@ static struct str service_name(const struct proxy_request *r)
 
 static bool clean_after_modules(struct proxy_request *r)
 {
-    if (r->script->headers_written)
+    if (r->script->headers_written && !r->script->hides_client)
         remove_dgate(&r->headers);
     proxy_identity_drop_for_upstream(r, r->script->first_headers, &r->headers);
     if (r->upload.trailers != NULL)
@@ -331,7 +332,7 @@ bool proxy_headers_complete(struct proxy_request *r)
         .id = HTTP_HEADER_CDN_LOOP};
     if (!add(list, a, &cdn_loop))
         return false;
-    if (r->service_model->hide_dgate_headers)
+    if (r->service_model->hide_dgate_headers || proxy_headers_hide_client(r))
         return true;
     const bool is_other_service = strcmp(r->service_model->name, r->route->model->service) != 0;
     return add_all(list, a, &r->route->headers) && add_all(list, a, &r->proxy->tag_headers) &&
@@ -388,14 +389,33 @@ static bool set_alt_svc(const struct proxy_request *r, bool globals, struct http
            advertise_http3(r, list);
 }
 
+/* Sets *ret to the global headers of the response. They do not make an error cacheable. */
+static bool select_globals(const struct proxy_request *r, struct http_headers *ret)
+{
+    const struct http_headers *all = &r->proxy->global_headers;
+    *ret = *all;
+    if (r->response.head_status < 400)
+        return true;
+    if (!reserve(ret, &r->down->arena, all->n))
+        return false;
+    for (uint32_t i = 0; i < all->n; i++) {
+        if (!cache_control_permits_reuse(all->v[i].name, all->v[i].value))
+            ret->v[ret->n++] = all->v[i];
+    }
+    return true;
+}
+
 static bool copy_response(const struct proxy_request *r, const struct http_headers *from,
                           struct http_headers *ret)
 {
     const struct proxy *p = r->proxy;
+    struct http_headers global = {0};
     bool globals = r->service != NULL && p->global_headers.n > 0;
-    bool has_date = globals && http_head_find(&p->global_headers, HTTP_HEADER_DATE) != NULL;
+    if (globals && !select_globals(r, &global))
+        return false;
+    bool has_date = globals && http_head_find(&global, HTTP_HEADER_DATE) != NULL;
     const bool keeps_id = r->service != NULL && r->service_model->keep_request_id;
-    bool has_id = globals && http_head_find(&p->global_headers, HTTP_HEADER_X_REQUEST_ID) != NULL;
+    bool has_id = globals && http_head_find(&global, HTTP_HEADER_X_REQUEST_ID) != NULL;
     uint32_t n = from != NULL ? from->n : 0;
     if (!reserve(ret, &r->down->arena, n + p->global_headers.n + 4))
         return false;
@@ -404,8 +424,7 @@ static bool copy_response(const struct proxy_request *r, const struct http_heade
         has_date = has_date || f->id == HTTP_HEADER_DATE;
         const bool is_own_id = keeps_id && f->id == HTTP_HEADER_X_REQUEST_ID;
         has_id = has_id || is_own_id;
-        if ((!dropped_from_responses[f->id] || is_own_id) &&
-            !(globals && has(&p->global_headers, f)))
+        if ((!dropped_from_responses[f->id] || is_own_id) && !(globals && has(&global, f)))
             ret->v[ret->n++] = *f;
     }
     if (!has_date) /* RFC 9110 section 6.6.1 */
@@ -413,7 +432,7 @@ static bool copy_response(const struct proxy_request *r, const struct http_heade
     if (!has_id)
         ret->v[ret->n++] = request_id(r);
     return (p->options.serves_http3 == NULL || set_alt_svc(r, globals, ret)) &&
-           (!globals || add_all(ret, &r->down->arena, &p->global_headers)) &&
+           (!globals || add_all(ret, &r->down->arena, &global)) &&
            (r->limits == NULL || set_all(ret, &r->down->arena, &r->limits->headers)) &&
            (r->policy == NULL || proxy_policy_response_headers(r, ret));
 }

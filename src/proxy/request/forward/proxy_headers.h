@@ -43,4 +43,10 @@ struct str proxy_headers_upgrade(const struct http_head *request);
  * proxy_headers_complete(). Returns false at the arena's limit. */
 bool proxy_headers_adapt_for_modules(struct proxy_request *r) __attribute__((warn_unused_result));
 
+/* Returns true after a module's hideClient(). The route's preserveHost then has no effect. */
+static inline bool proxy_headers_hide_client(const struct proxy_request *r)
+{
+    return r->script != NULL && r->script->hides_client;
+}
+
 #endif

@@ -5,8 +5,11 @@
 #include "core/base/container.h"
 #include "core/base/mem.h"
 #include "core/base/utf8.h"
+#include "core/codec/http/forwarded.h"
+#include "core/codec/http/front_proxy.h"
 #include "proxy/catalog/catalog_identity.h"
 #include "proxy/policy_api/header_names.h"
+#include "proxy/request/client_ip.h"
 #include "proxy/request/proxy_backend.h"
 
 void proxy_identity_drop(const struct proxy_request *r, struct http_headers *list)
@@ -94,6 +97,34 @@ void proxy_identity_drop_for_auth(struct proxy_request *r, struct str url)
     drop_copies(catalog_identity_exposed(r->route),
                 &(struct catalog_identity_target){.url = url, .is_fetch = true},
                 &r->down->request->headers, &r->headers);
+}
+
+/* Returns true for a header in which the gateway itself describes the client. */
+static bool is_own_description(const struct http_header *f, struct str vendor_header)
+{
+    if (f->id != HTTP_HEADER_OTHER) {
+        return f->id == HTTP_HEADER_X_FORWARDED_FOR || f->id == HTTP_HEADER_X_FORWARDED_HOST ||
+               f->id == HTTP_HEADER_X_FORWARDED_PROTO || f->id == HTTP_HEADER_X_REAL_IP;
+    }
+    return forwarded_allowed_sender(f->name) == FORWARDED_GATEWAY ||
+           str_eq_nocase(f->name, STR("X-Forwarded-Port")) ||
+           str_eq_nocase(f->name, STR("X-Forwarded-Prefix")) ||
+           str_eq_nocase(f->name, STR("Client-Cert")) || str_eq_nocase(f->name, vendor_header);
+}
+
+void proxy_identity_drop_all(const struct proxy_request *r, struct http_headers *list)
+{
+    const struct str vendor_header = client_ip_vendor_header(r->proxy, r->down->listener_port);
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < list->n; i++) {
+        const struct http_header *f = &list->v[i];
+        const bool is_of_proxy = f->id == HTTP_HEADER_OTHER &&
+                                 front_proxy_classify(f->name) != FRONT_PROXY_NONE &&
+                                 is_copy(f, &r->down->request->headers);
+        if (!is_of_proxy && !is_own_description(f, vendor_header))
+            list->v[kept++] = *f;
+    }
+    list->n = kept;
 }
 
 /* --- fetch() --- */

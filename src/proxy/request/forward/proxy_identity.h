@@ -25,4 +25,8 @@ bool proxy_identity_filter_fetches(const struct proxy_request *r,
                                    const struct http_headers *received, struct script_run *run)
     __attribute__((warn_unused_result));
 
+/* Removes the headers in which the gateway or a proxy in front of it describes the client. Of a
+ * proxy's names, the values that modules or policies have set stay. */
+void proxy_identity_drop_all(const struct proxy_request *r, struct http_headers *list);
+
 #endif

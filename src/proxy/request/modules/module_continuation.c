@@ -37,6 +37,7 @@ struct module_continuation {
     const struct script_segment *segment; /* of program; may be NULL */
     uint8_t backend;
     bool fails_fast;
+    bool hides_client;
     bool client_cert_verified;
 };
 
@@ -118,6 +119,7 @@ struct module_continuation *module_continuation_save(const struct proxy_request 
         c->at.position = 0;
         c->at.handle = r->is_nested ? x->continuation->handle : x->handle;
         c->fails_fast = x->fails_fast;
+        c->hides_client = x->hides_client;
     }
     c->route = catalog_route_ref(r->route);
     c->program = route_modules_ref(r->program);
@@ -279,6 +281,7 @@ bool module_continuation_show(struct proxy_request *r)
     x->quotas = c->quotas;
     x->default_timeout_ms = c->default_timeout_ms;
     x->fails_fast = c->fails_fast;
+    x->hides_client = c->hides_client;
     if (r->is_nested) { /* it may have no requestModifier, after which these are set */
         x->headers_written = true;
         r->attempt.private_headers = c->private_headers.n > 0 ? &x->private_headers : NULL;

@@ -2,6 +2,7 @@
 
 #include "core/codec/http/cookie.h"
 #include "core/codec/url.h"
+#include "proxy/request/forward/proxy_identity.h"
 #include "proxy/request/modules/module_call.h"
 
 enum { COOKIES_MAX = 200 }; /* merged one by one; browsers keep about 180 for a host */
@@ -182,4 +183,13 @@ bool module_credential_hide(struct proxy_request *r)
     r->query = x.query;
     r->has_query = x.query_written ? x.query.len > 0 : r->has_query;
     return ok;
+}
+
+void module_credential_hide_client(void *request)
+{
+    struct proxy_request *r = request;
+    struct script_exchange *x = &r->modules->x;
+    x->hides_client = true;
+    x->removes_trailers = true;
+    proxy_identity_drop_all(r, &x->request_headers);
 }

@@ -17,4 +17,7 @@ bool module_credential_remove(void *request);
 /* The same for r->headers and r->query, before modules run. */
 bool module_credential_hide(struct proxy_request *r) __attribute__((warn_unused_result));
 
+/* script_stream_ops.hide_client. */
+void module_credential_hide_client(void *request);
+
 #endif

@@ -212,6 +212,7 @@ const struct script_stream_ops module_stream_flow = {
     .endpoint_id = endpoint_id,
     .retry = module_retry_request,
     .remove_credentials = module_credential_remove,
+    .hide_client = module_credential_hide_client,
     .claim_header = module_headers_claim,
     .hold_body = module_memory_hold,
     .is_body_admitted = module_memory_is_admitted,

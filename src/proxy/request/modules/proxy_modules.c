@@ -118,6 +118,7 @@ void proxy_modules_reset_exchange(struct proxy_request *r)
     x->default_timeout_ms = 0;
     x->first_event_timeout_ms = 0;
     x->fails_fast = false;
+    x->hides_client = false;
     x->handles_body_error = false;
     x->response_status = 0;
     x->response_sent = false;
