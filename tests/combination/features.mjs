@@ -423,10 +423,10 @@ export const ROUTE_OPTIONS = {
         aloneOn: 'r5',
         fits: (slot, target) => slot.onListeners && forwards(slot, target),
         add: policy('rewrite', { query: { set: { client: '{client}' } } }),
-        request: (request) => Object.assign(request.headers, { 'x-forwarded-for': '192.0.2.1, 127.0.0.9' }),
+        request: (request) => Object.assign(request.headers, { 'x-forwarded-for': '127.0.0.8, 127.0.0.9' }),
         acted: upstreamSaw('client=127.0.0.9'),
         check({ request, response }) {
-            if (response.headers['x-seen']?.includes('client=192.0.2.1')) fault('a forged client address is trusted', request);
+            if (response.headers['x-seen']?.includes('client=127.0.0.8')) fault('a forged client address is trusted', request);
         },
     },
     'site with several hosts': {

@@ -50,7 +50,7 @@ test('only https listeners without the PROXY protocol get a UDP port', () => wit
     const ports = { https: await freePort(), http: await freePort(), proxied: await freePort() };
     await site.listen('https', ports.https);
     await site.listen('http', ports.http, { protocol: 'http', cert: undefined, key: undefined });
-    await site.listen('proxied', ports.proxied, { proxyProtocol: 'on' });
+    await site.listen('proxied', ports.proxied, { proxyProtocol: 'on', trustedProxies: ['127.0.0.1'] });
     await until('the UDP port is bound', async () => (await statusOf(site, 'https')).http3 === 'listening');
     for (const [name, port] of Object.entries(ports)) {
         assert.equal(await isUdpFree(port), name !== 'https', name);

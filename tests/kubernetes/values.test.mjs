@@ -32,6 +32,7 @@ test('a bad value is an error that names it', async () => {
         'service.nodePorts.http=web': /nodePorts.http/,
         'service.nodePorts.http=30080,service.nodePorts.https=30080': /nodePorts.https must differ/,
         'service.nodePorts.http=30080,service.type=ClusterIP': /needs service.type NodePort/,
+        'proxyProtocol=true': /proxyProtocol needs trustedProxies/,
         'http3=true,proxyProtocol=true': /http3 cannot be combined with proxyProtocol/,
         'autoscaling.enabled=true,kind=DaemonSet': /needs kind Deployment/,
         'autoscaling.enabled=true,autoscaling.minReplicas=11': /minReplicas \(11\) must not exceed/,

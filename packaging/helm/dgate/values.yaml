@@ -17,7 +17,7 @@ listenAddresses: [0.0.0.0]
 # The load balancers and CDNs that may name the client, as CIDR ranges.
 trustedProxies: []
 clientIpHeader: "" # X-Forwarded-For
-proxyProtocol: false
+proxyProtocol: false # needs trustedProxies
 
 # HTTP/3: the HTTPS ports of all Services also get UDP, which the load balancer must support.
 # With Helm 3, turning it off may need --force: see docs/guides/traffic/http3.md.

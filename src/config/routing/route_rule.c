@@ -4,6 +4,7 @@
 #include "config/routing/route_input.h"
 #include "core/base/mem.h"
 #include "core/codec/http/http_head.h"
+#include "core/codec/http/trusted_proxies.h"
 #include "core/codec/json/json_access.h"
 
 enum { CONDITION_STEPS = 8 };
@@ -167,11 +168,11 @@ static enum route_rule_result test_host(const struct route_rule_condition *c,
 
 static enum route_rule_result test_client(const struct route_rule *r, struct route_input *in)
 {
-    struct ip_address address;
-    if (!route_input_charge(in, CONDITION_STEPS + r->clients.n))
+    const struct trusted_proxies_claims *claims = in->request->claims;
+    const size_t addresses = 1 + (claims != NULL ? claims->n : 0);
+    if (!route_input_charge(in, CONDITION_STEPS + addresses * r->clients.n))
         return ROUTE_RULE_UNDECIDED;
-    return ip_address_parse(in->request->client, &address) &&
-                   ip_address_in_list(&address, &r->clients)
+    return trusted_proxies_list_has_all(&r->clients, in->request->client, claims)
                ? ROUTE_RULE_HOLDS
                : ROUTE_RULE_FAILS;
 }

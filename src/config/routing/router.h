@@ -69,11 +69,14 @@ enum router_assumption {
     ROUTER_ASSUMES_ALL,    /* so have all other headers, and the cookies */
 };
 
+struct trusted_proxies_claims;
+
 struct router_request {
     const struct http_head *head; /* has the host, headers and query; NULL: none of them */
     struct str method;
     struct str path;   /* normalized */
     struct str client; /* the client address; empty: no condition on it holds */
+    const struct trusted_proxies_claims *claims; /* must meet that condition too; may be NULL */
     enum router_assumption assumes;
     /* Required with assumptions: returns whether a target may be selected because of them. */
     bool (*accepts)(const struct router_request *request, void *target);

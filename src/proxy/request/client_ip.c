@@ -8,15 +8,13 @@
 #include "core/shm/node_rate.h"
 #include "core/shm/node_segment.h"
 #include "proxy/catalog/catalog_listeners.h"
-
-enum { FRONT_PROXY_CHECKS_MAX = 1000 };
+#include "proxy/request/proxy_error.h"
 
 void client_ip_init(struct proxy *p)
 {
     const struct model_strings *ranges = p->options.trusted_proxies;
-    if (ranges != NULL && ranges->n > 0)
-        trusted_proxies_init(&p->trusted, ranges->v, ranges->n,
-                             str_of(p->options.client_ip_header));
+    trusted_proxies_init(&p->trusted, ranges != NULL ? ranges->v : NULL,
+                         ranges != NULL ? ranges->n : 0, str_of(p->options.client_ip_header));
 }
 
 static const struct catalog_listeners_front *front_of(const struct proxy *p, uint16_t port)
@@ -93,17 +91,12 @@ static bool claim_warning(struct node_segment *node)
     return node_rate_take(node_segment_rate(node), key, &once, now_mono_ns()) == 0;
 }
 
-/* Warns about an unconfigured proxy in front of the gateway. All its clients would share one
- * address in limits and allow lists. Checking the first requests is enough to detect it. */
-static void detect_front_proxy(struct proxy_request *r)
+/* Warns about an unlisted proxy in front of the gateway. All its clients share one address in
+ * limits and logs. */
+static void warn_of_front_proxy(struct proxy_request *r)
 {
     struct proxy *p = r->proxy;
-    struct ip_address peer;
-    p->front_proxy_checks++;
-    if (forwarded_entry(&r->down->request->headers, HTTP_HEADER_X_FORWARDED_FOR, 1).len == 0 ||
-        !ip_address_parse(r->client, &peer) || !ip_address_is_private(&peer))
-        return;
-    p->front_proxy_checks = FRONT_PROXY_CHECKS_MAX;
+    p->has_warned_of_proxy = true;
     if (p->options.node != NULL && claim_warning(p->options.node)) {
         log_warn("proxy",
                  "ignoring X-Forwarded-For from %.*s, so all its clients count as one; if it is "
@@ -113,30 +106,63 @@ static void detect_front_proxy(struct proxy_request *r)
     }
 }
 
-static void find_by_ranges(struct proxy_request *r, const struct trusted_proxies *t)
+/* skipped is the number of entries that trusted proxies wrote. */
+static enum proxy_action find_claims(struct proxy_request *r, uint32_t skipped)
 {
-    struct trusted_proxies_client client;
-    r->has_vendor_header = names_vendor_header(t);
-    if (trusted_proxies_find_client(t, r->client, &r->down->request->headers, &client))
-        use_client(r, &client);
-    else if (t->header[0] != '\0' && r->proxy->front_proxy_checks < FRONT_PROXY_CHECKS_MAX)
-        detect_front_proxy(r);
+    struct trusted_proxies_claims found __attribute__((uninitialized));
+    trusted_proxies_find_claims(r->client, &r->down->request->headers, skipped, &found);
+    if (found.n == 0)
+        return PROXY_NEXT;
+    struct trusted_proxies_claims *claims = arena_alloc_uninit(&r->down->arena, sizeof(*claims));
+    if (claims == NULL)
+        return proxy_error_out_of_memory(r);
+    *claims = found;
+    r->claims = claims;
+    if (!r->proxy->has_warned_of_proxy && !r->is_behind_proxy)
+        warn_of_front_proxy(r);
+    return PROXY_NEXT;
 }
 
 enum proxy_action client_ip_resolve(struct proxy_request *r)
 {
     const struct proxy *p = r->proxy;
+    const struct http_headers *headers = &r->down->request->headers;
     const uint16_t port = r->down->listener_port;
     const struct trusted_proxies *t = port != 0 ? trust_of(p, port) : &p->trusted;
+    struct trusted_proxies_client client __attribute__((uninitialized));
     r->client = str_of(r->down->peer.address);
     r->client_secure = r->down->secure;
-    if (t != &p->trusted || t->ranges.n > 0)
-        find_by_ranges(r, t);
-    else if (p->options.x_forwarded_for_depth > 0)
+    if (t == &p->trusted && t->ranges.n == 0 && p->options.x_forwarded_for_depth > 0) {
         find_by_depth(r, p->options.x_forwarded_for_depth);
-    else if (p->front_proxy_checks < FRONT_PROXY_CHECKS_MAX)
-        detect_front_proxy(r);
-    return PROXY_NEXT;
+        return PROXY_NEXT;
+    }
+    r->has_vendor_header = names_vendor_header(t);
+    if (t->ranges.n > 0 && trusted_proxies_find_client(t, r->client, headers, &client)) {
+        use_client(r, &client);
+        return t->header_id == HTTP_HEADER_X_FORWARDED_FOR ? find_claims(r, client.hops)
+                                                           : PROXY_NEXT;
+    }
+    return t->header[0] != '\0' && http_head_find(headers, HTTP_HEADER_X_FORWARDED_FOR) != NULL
+               ? find_claims(r, 0)
+               : PROXY_NEXT;
+}
+
+bool client_ip_is_listed(const struct proxy_request *r, const struct ip_address_list *list)
+{
+    return trusted_proxies_list_has_all(list, r->client, r->claims);
+}
+
+enum proxy_action client_ip_reject(struct proxy_request *r, enum proxy_code code,
+                                   const char *message)
+{
+    struct str detail = {0};
+    if (r->claims != NULL &&
+        !arena_printf(&r->down->arena, &detail,
+                      "%.*s forwards for %.*s, and both must be allowed; if it is your proxy, add "
+                      "it to proxy.trusted_proxies",
+                      STR_ARG(r->client), STR_ARG(r->claims->v[0])))
+        return proxy_error_out_of_memory(r);
+    return proxy_error_reject(r, code, message, detail);
 }
 
 struct str client_ip_address(const struct proxy_request *r)

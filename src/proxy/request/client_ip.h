@@ -23,6 +23,13 @@ struct str client_ip_vendor_header(const struct proxy *p, uint16_t port);
  * in-memory exchange. */
 struct str client_ip_address(const struct proxy_request *r);
 
+/* Returns true if an allow list has the client, and all of r->claims. */
+bool client_ip_is_listed(const struct proxy_request *r, const struct ip_address_list *list);
+
+/* Rejects a request for its address. The log also gets its claims. */
+enum proxy_action client_ip_reject(struct proxy_request *r, enum proxy_code code,
+                                   const char *message);
+
 /* Returns true if the client used HTTPS, to the gateway or to the outermost trusted proxy. */
 bool client_ip_secure(const struct proxy_request *r);
 

@@ -72,8 +72,11 @@ bool proxy_ambiguity_is_guarded(const struct proxy_request *r, struct str path)
 {
     const struct http_head *head = r->down->request;
     const struct catalog_namespace *ns = proxy_listener_namespace(r);
-    const struct router_request request = {
-        .head = head, .method = head->method, .path = r->path, .client = client_ip_address(r)};
+    const struct router_request request = {.head = head,
+                                           .method = head->method,
+                                           .path = r->path,
+                                           .client = client_ip_address(r),
+                                           .claims = r->claims};
     if (ns == NULL)
         return true;
     struct path_ambiguity a = ambiguity_of(r, ns->router, &request);
@@ -113,8 +116,11 @@ enum router_result proxy_ambiguity_find_bypass(const struct proxy_request *r,
                                                const struct catalog_route **ret)
 {
     const struct catalog_namespace *ns = proxy_listener_namespace(r);
-    const struct router_request request = {
-        .head = head, .method = head->method, .path = path, .client = client_ip_address(r)};
+    const struct router_request request = {.head = head,
+                                           .method = head->method,
+                                           .path = path,
+                                           .client = client_ip_address(r),
+                                           .claims = r->claims};
     struct router_match m __attribute__((uninitialized));
     const bool is_new = !str_eq(path, r->path);
     if (ns == NULL || (is_new && url_path_has_hidden_dot_segment(path)))

@@ -55,9 +55,9 @@ struct proxy {
     struct catalog *catalog;
     struct http_client *client;
     struct proxy_options options;
-    bool has_client_limits;      /* the options set per-client limits: step CLIENT_LIMITS runs */
-    bool is_draining;            /* see proxy_drain() */
-    uint32_t front_proxy_checks; /* requests that client_ip.c has checked for a front proxy */
+    bool has_client_limits;   /* the options set per-client limits: step CLIENT_LIMITS runs */
+    bool is_draining;         /* see proxy_drain() */
+    bool has_warned_of_proxy; /* client_ip.c has seen an unlisted proxy */
     struct http_headers global_headers; /* from options.global_headers */
     struct http_headers tag_headers;    /* from options.tags */
     struct trusted_proxies trusted;     /* from options.trusted_proxies */

@@ -183,8 +183,11 @@ static struct policy *policy_at(const struct proxy_request *r, struct catalog_na
                                 struct str path)
 {
     const struct http_head *head = r->down->request;
-    const struct router_request request = {
-        .head = head, .method = head->method, .path = path, .client = client_ip_address(r)};
+    const struct router_request request = {.head = head,
+                                           .method = head->method,
+                                           .path = path,
+                                           .client = client_ip_address(r),
+                                           .claims = r->claims};
     struct router_match m __attribute__((uninitialized));
     if (router_select(ns->router, &request, &m) == ROUTER_FOUND)
         return catalog_route_policy(m.target);

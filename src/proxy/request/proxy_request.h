@@ -40,6 +40,7 @@ struct proxy_variants;
 struct module_canary;
 struct module_subrequest;
 struct spool;
+struct trusted_proxies_claims;
 
 /* The steps of a request, in order: X(name, function, condition). After PROXY_NEXT, the next step
  * whose condition holds runs. A jump ignores the target's condition. The steps after CLOSED are
@@ -371,7 +372,9 @@ struct proxy_request {
 
     struct str id;
     char generated_id[REQUEST_ID_SIZE];
-    struct str client;         /* read it with client_ip_address() */
+    struct str client; /* read it with client_ip_address() */
+    /* Whom the client, an unlisted proxy, claims to speak for; in the arena. Usually NULL. */
+    const struct trusted_proxies_claims *claims;
     struct str forwarded_host; /* from a trusted proxy; read it with client_ip_host() */
     bool client_secure;
     bool is_behind_proxy;      /* the peer's forwarding headers are trusted */

@@ -141,6 +141,7 @@ struct change_host {
 struct change_ports {
     const struct model_strings *allowed; /* proxy.listener_ports; borrowed; NULL: none */
     int64_t own[6];                      /* those that the configuration binds; 0: none */
+    bool has_trusted_proxies;            /* proxy.trusted_proxies is set */
 };
 
 /* The limits of this node that cap what a resource asks for. All 0: unknown. */

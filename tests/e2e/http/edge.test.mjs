@@ -57,7 +57,7 @@ test('x_forwarded_for_depth: upstreams are told the client behind trusted proxie
     }));
 
 test('proxy_protocol: the header is required and names the client', () =>
-    withEdge({ proxy_protocol: 'on' }, async (gateway) => {
+    withEdge({ proxy_protocol: 'on', trusted_proxies: ['127.0.0.1'] }, async (gateway) => {
         const v1 = await exchange(gateway.proxyPort, `PROXY TCP4 192.0.2.9 192.0.2.1 4711 80\r\n${GET}`);
         assert.equal(bodyOf(v1).headers['x-forwarded-for'], '192.0.2.9');
         const signature = '\r\n\r\n\0\r\nQUIT\n';

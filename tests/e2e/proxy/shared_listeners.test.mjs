@@ -70,7 +70,7 @@ test('https and tls listeners share a port', async (t) => {
 });
 
 test('a shared port keeps the address from the PROXY header', async (t) => {
-    await withGateway({ workers: 1, proxy: { listener_ports: LISTENER_PORTS, proxy_protocol: 'on' } }, async (behind) => {
+    await withGateway({ workers: 1, proxy: { listener_ports: LISTENER_PORTS, proxy_protocol: 'on', trusted_proxies: ['127.0.0.1'] } }, async (behind) => {
         const port = await shareOnePort(t, behind);
         const socket = net.connect(port, '127.0.0.1');
         await new Promise((done) => socket.write('PROXY TCP4 192.0.2.7 192.0.2.1 4000 443\r\n', done));

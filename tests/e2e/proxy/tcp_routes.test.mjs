@@ -283,7 +283,7 @@ test('discovered endpoints and backup servers serve TCP routes', async (t) => {
 });
 
 test('a PROXY header names the client to the limits and the upstream', async () => {
-    await withGateway(tcpConfig({ proxy: { proxy_protocol: 'on', max_connections_per_client: 1, allow_list: ['192.0.2.0/24'] } }), async (own) => {
+    await withGateway(tcpConfig({ proxy: { proxy_protocol: 'on', trusted_proxies: ['127.0.0.1'], max_connections_per_client: 1, allow_list: ['192.0.2.0/24'] } }), async (own) => {
         const port = await expose(own, 'db', { urls: [a.url], proxyProtocol: 'v1' });
         const header = (address) => `PROXY TCP4 ${address} 198.51.100.1 1234 5432\r\n`;
         const open = async (text) => (await Raw.connect(port)).send(text);

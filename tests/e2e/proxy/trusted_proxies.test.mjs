@@ -100,6 +100,38 @@ test('the forwarding headers of a direct client count for nothing', async () => 
     assert.equal((await request(`${gateway.proxyUrl}/inner`, { localAddress: PROXY, headers: FORGERIES })).status, 200);
 });
 
+const [NEAR, OUTSIDE] = ['127.0.0.9', '203.0.113.7'];
+const LOCAL = ['127.0.0.0/8'];
+
+test('an unlisted proxy passes an allow list only with all clients that it names', async () => {
+    const put = (name, fields) => gateway.put('route', { name, paths: [`/${name.split('-')[0]}`], service: 'echo', listeners: ['layer4'], defaultPorts: true, ...fields });
+    await put('allow', { policies: { access: { allow: LOCAL } } });
+    await put('deny', { policies: { access: { deny: [OUTSIDE] } } });
+    await put('unless', { policies: { respond: { status: 503, unless: LOCAL } } });
+    await put('when-local', { when: { clients: LOCAL } });
+    await put('when-other', { policies: { respond: { status: 401 } } });
+    await put('blocked-local', { when: { clients: [CLIENT] }, policies: { respond: { status: 403 } } });
+    const statuses = (port, localAddress, claim) => Promise.all(['allow', 'deny', 'unless', 'when'].map(async (path) =>
+        (await request(`http://127.0.0.1:${port}/${path}`, { localAddress, headers: { 'X-Forwarded-For': claim } })).status));
+    const [ADMITTED, REJECTED] = [[200, 200, 200, 200], [403, 403, 503, 401]];
+    assert.deepEqual(await statuses(ports.plain, CLIENT, NEAR), ADMITTED);
+    for (const claim of [OUTSIDE, `${NEAR}, ${OUTSIDE}`, `${OUTSIDE}, ${NEAR}`]) assert.deepEqual(await statuses(ports.plain, CLIENT, claim), REJECTED, claim);
+    assert.deepEqual(await statuses(ports.plain, CLIENT, 'unknown'), [403, 200, 503, 401]);
+    assert.deepEqual(await statuses(ports.plain, PROXY, NEAR), ADMITTED);
+    assert.deepEqual(await statuses(ports.plain, PROXY, `${OUTSIDE}, ${NEAR}`), REJECTED);
+    assert.deepEqual(await statuses(ports.layer4, CLIENT, OUTSIDE), ADMITTED, 'clientIpHeader: none');
+    assert.equal((await get(ports.plain, '/blocked', { 'X-Forwarded-For': OUTSIDE })).status, 403);
+});
+
+test('proxy.allow_list checks the clients of an unlisted proxy, unless client_ip_header is none', async () => {
+    for (const [header, expected] of [[{}, 403], [{ client_ip_header: 'none' }, 404]]) {
+        await withGateway({ workers: 1, proxy: { allow_list: LOCAL, ...header } }, async (own) => {
+            assert.equal((await get(own.proxyPort, '/', { 'X-Forwarded-For': NEAR })).status, 404);
+            assert.equal((await get(own.proxyPort, '/', { 'X-Forwarded-For': OUTSIDE })).status, expected);
+        });
+    }
+});
+
 test('with Forwarded, the scheme and host come from that header alone', async () => {
     const seen = (await get(fronts.forwarded, '/', ORIGIN_FORGERIES)).json;
     assert.deepEqual([seen['x-forwarded-proto'], seen['x-forwarded-host']], ['http', 'public.test']);
@@ -133,14 +165,15 @@ test('only trusted proxies send a PROXY header, and they must', async () => {
 });
 
 test('the log explains a missing header on a tcp listener, and an unexpected one on proxy.port', () => withGateway(tcpConfig(), async (own) => {
-    const port = await expose(own, 'tcp', { urls: [(await greeter('hello')).url] }, {}, { proxyProtocol: 'on' });
+    const port = await expose(own, 'tcp', { urls: [(await greeter('hello')).url] }, {}, { proxyProtocol: 'on', trustedProxies: [CLIENT] });
+    assertError(await own.admin('PUT', '/api/v1/listener', { name: 'any', port: await freePort(), protocol: 'tcp', namespaces: ['default'], proxyProtocol: 'on' }), invalid('proxyProtocol', 'invalid_value'));
     await sendFrom(CLIENT, port, GET).end();
     await own.logged(`from ${CLIENT} on port ${port}: the connection does not begin with a PROXY header`);
     await sendFrom(CLIENT, own.proxyPort, Buffer.from(`\r\n\r\n\0\r\nQUIT\n\x20\0\0\0${GET}`)).end();
     await own.logged(`unexpected PROXY header from ${CLIENT}; if it is your proxy, check proxy.proxy_protocol`);
 }));
 
-test('a listener inherits the PROXY protocol, or turns it off', () => withGateway(tcpConfig({ proxy: { proxy_protocol: 'on' } }), async (own) => {
+test('a listener inherits the PROXY protocol, or turns it off', () => withGateway(tcpConfig({ proxy: { proxy_protocol: 'on', trusted_proxies: [CLIENT] } }), async (own) => {
     const inherits = await addListener(own, 'inherits', { protocol: 'http' });
     const off = await addListener(own, 'off', { protocol: 'http', proxyProtocol: 'off' });
     await putEcho(own, { listeners: ['inherits', 'off'] });
@@ -177,6 +210,7 @@ test('invalid settings are rejected', async () => {
     for (const [proxy, message] of [
         [{ trusted_proxies: trustedProxies, x_forwarded_for_depth: 1 }, /x_forwarded_for_depth: cannot be combined/],
         [{ client_ip_header: 'X-Real-IP' }, /client_ip_header: has no effect/],
+        [{ proxy_protocol: 'on' }, /proxy_protocol: would let any peer choose its address/],
     ]) {
         const own = new Gateway({ proxy });
         await assert.rejects(own.start(), message);

@@ -135,7 +135,7 @@ test('HTTP/2 upstream connections close with their client', async () => {
 });
 
 test('the header names the client and destination that a load balancer reported', async () => {
-    await withGateway({ workers: 1, proxy: { proxy_protocol: 'on', x_forwarded_for_depth: 1 } }, async (own) => {
+    await withGateway({ workers: 1, proxy: { proxy_protocol: 'on', trusted_proxies: ['127.0.0.1', '2001:db8::1'] } }, async (own) => {
         await expose('app', { urls: [`http://127.0.0.1:${plainPort}`], proxyProtocol: 'v2' }, {}, own);
         const c = await Raw.connect(own.proxyPort);
         await c.send('PROXY TCP6 2001:db8::1 2001:db8::2 1234 443\r\nGET /app HTTP/1.1\r\nHost: x\r\n\r\n').see(/2001:db8::1 1234 2001:db8::2 443 1/);

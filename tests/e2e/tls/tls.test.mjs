@@ -306,7 +306,7 @@ test('the PROXY header comes before TLS', async () => {
         client.send('GET / HTTP/1.1\r\nHost: a\r\nX: y\r\nConnection: close\r\n\r\n');
         await client.end();
         assert.match(client.text, /^HTTP\/1\.1 200 [^]*y 192\.0\.2\.7$/);
-    }, { proxy: { proxy_protocol: 'on' } });
+    }, { proxy: { proxy_protocol: 'on', trusted_proxies: ['127.0.0.1'] } });
 });
 
 test('a reload and an upgrade under load lose no request over TLS', async () => {

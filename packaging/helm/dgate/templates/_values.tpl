@@ -47,6 +47,9 @@ state: { mode: none, external: {}, managed: { image: {}, persistence: { size: 8G
 {{- if and .http3 .proxyProtocol -}}
 {{- fail "http3 cannot be combined with proxyProtocol, because UDP carries no PROXY header" -}}
 {{- end -}}
+{{- if and .proxyProtocol (not .trustedProxies) (not (dig "proxy" "trusted_proxies" nil (.config | default dict))) -}}
+{{- fail "proxyProtocol needs trustedProxies, the ranges of your load balancers; otherwise any peer could choose its address" -}}
+{{- end -}}
 {{- $surge := dig "rollingUpdate" "maxSurge" 0 (.updateStrategy | default dict) | toString -}}
 {{- if and .hostPort.enabled (eq .kind "DaemonSet") (not (has $surge (list "0" "0%"))) -}}
 {{- fail "updateStrategy.rollingUpdate.maxSurge must be 0 for a DaemonSet with hostPort: the new pod would wait forever for the old pod's ports" -}}

@@ -204,8 +204,8 @@ const struct keys_key keys_all[] = {
         .doc = "port; 0: any free port"),
     KEY("proxy.proxy_protocol", LIVE, KEYS_WORD, proxy.proxy_protocol,
         .default_int = CONFIG_PROXY_PROTOCOL_OFF, .words = proxy_protocols, .guards = true,
-        .doc = "require a PROXY protocol header (version 1 or 2) from trusted_proxies, or from "
-               "every peer if there are none, and take the client address from it"),
+        .doc = "require a PROXY protocol header (version 1 or 2) from trusted_proxies, and "
+               "take the client address from it"),
     KEY("proxy.console_log_level", LIVE, KEYS_WORD, proxy.console_log_level,
         .default_int = KEYS_AS_LOG_LEVEL, .words = log_levels,
         .doc = "minimum log level of console output from modules"),
@@ -301,10 +301,10 @@ const struct keys_key keys_all[] = {
         .doc = "maximum open connections per client address; 0: no limit"),
     KEY("proxy.max_requests_per_client", LIVE, KEYS_INT, proxy.max_requests_per_client, .max = MIB,
         .guards = true, .doc = "maximum concurrent requests per client address; 0: no limit"),
-    KEY("proxy.limit_ipv6_prefix", LIVE, KEYS_INT, proxy.limit_ipv6_prefix, .default_int = 128,
+    KEY("proxy.limit_ipv6_prefix", LIVE, KEYS_INT, proxy.limit_ipv6_prefix, .default_int = 64,
         .min = 1, .max = 128, .guards = true,
         .doc = "prefix length by which rate, concurrency and connection limits count IPv6 "
-               "clients, such as 64"),
+               "clients; 128: by address"),
     {.path = "proxy.init_resources",
      .reload = KEYS_WITH_RESOURCES,
      .type = KEYS_RESOURCES,

@@ -110,8 +110,8 @@ static const struct fields_field listener_fields[] = {
      .output = FIELDS_OMIT_EMPTY,
      AT(listener.proxy_protocol),
      .choices = listener_proxy_protocols,
-     .doc = "require a PROXY protocol header from trusted proxies, or from every peer if there "
-            "are none; inherit: as proxy.proxy_protocol"},
+     .doc = "require a PROXY protocol header from trustedProxies, or else from "
+            "proxy.trusted_proxies; inherit: as proxy.proxy_protocol"},
     {.name = "tlsMode",
      .role = FIELDS_NEUTRAL,
      .alias = "tls_mode",

@@ -46,10 +46,15 @@ void trusted_proxies_finish(struct trusted_proxies *t)
     *t = (struct trusted_proxies){0};
 }
 
-bool trusted_proxies_has(const struct trusted_proxies *t, struct str address)
+static bool list_has(const struct ip_address_list *list, struct str address)
 {
     struct ip_address a;
-    return t->ranges.n > 0 && ip_address_parse(address, &a) && ip_address_in_list(&a, &t->ranges);
+    return ip_address_parse(address, &a) && ip_address_in_list(&a, list);
+}
+
+bool trusted_proxies_has(const struct trusted_proxies *t, struct str address)
+{
+    return t->ranges.n > 0 && list_has(&t->ranges, address);
 }
 
 /* A position in the list, which may span several header lines. It moves backward. */
@@ -106,6 +111,7 @@ bool trusted_proxies_find_client(const struct trusted_proxies *t, struct str pee
         if (!ip_address_parse(element.client, &ret->address))
             break;
         ret->entry = element.client;
+        ret->hops++;
         if (!ip_address_in_list(&ret->address, &t->ranges))
             break;
     }
@@ -116,4 +122,34 @@ bool trusted_proxies_find_client(const struct trusted_proxies *t, struct str pee
         ret->host = forwarded_entry(headers, HTTP_HEADER_X_FORWARDED_HOST, hops);
     }
     return true;
+}
+
+void trusted_proxies_find_claims(struct str client, const struct http_headers *headers,
+                                 uint32_t skipped, struct trusted_proxies_claims *ret)
+{
+    static const struct trusted_proxies standard = {.header_id = HTTP_HEADER_X_FORWARDED_FOR};
+    struct cursor c = {.trust = &standard, .headers = headers, .line = headers->n};
+    struct forwarded_element element;
+    struct ip_address sender;
+    ret->n = 0;
+    for (uint32_t i = 0; i < skipped; i++)
+        (void)read_previous(&c, &element);
+    if (!read_previous(&c, &element) || !ip_address_parse(client, &sender))
+        return;
+    while (ip_address_is_private(&sender)) {
+        const bool is_valid =
+            ret->n + 1 < TRUSTED_PROXIES_HOPS_MAX && ip_address_parse(element.client, &sender);
+        ret->v[ret->n++] = is_valid ? element.client : STR("0.0.0.0");
+        if (!is_valid || !read_previous(&c, &element))
+            return;
+    }
+}
+
+bool trusted_proxies_list_has_all(const struct ip_address_list *list, struct str client,
+                                  const struct trusted_proxies_claims *claims)
+{
+    bool has_all = list_has(list, client);
+    for (uint32_t i = 0; has_all && claims != NULL && i < claims->n; i++)
+        has_all = list_has(list, claims->v[i]);
+    return has_all;
 }

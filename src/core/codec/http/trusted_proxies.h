@@ -24,6 +24,14 @@ struct trusted_proxies_client {
     struct str entry; /* the text of address; empty: the client is the peer */
     struct str scheme;
     struct str host;
+    uint32_t hops; /* the position of entry, from the end of the list */
+};
+
+/* The clients for which untrusted proxies in a private network say that they forward a request,
+ * nearest first. Any peer can invent them, so they may only deny. */
+struct trusted_proxies_claims {
+    uint32_t n;
+    struct str v[TRUSTED_PROXIES_HOPS_MAX]; /* IP addresses, borrowed from the headers or static */
 };
 
 /* Validates the name of the header with the client's address. "" and "none" are valid too. */
@@ -46,5 +54,14 @@ bool trusted_proxies_find_client(const struct trusted_proxies *t, struct str pee
                                  const struct http_headers *headers,
                                  struct trusted_proxies_client *ret)
     __attribute__((warn_unused_result));
+
+/* Reads X-Forwarded-For backward, after its last skipped entries, while the sender of an entry has
+ * a private address. An entry that is no address, and the rest of a longer list, count as 0.0.0.0. */
+void trusted_proxies_find_claims(struct str client, const struct http_headers *headers,
+                                 uint32_t skipped, struct trusted_proxies_claims *ret);
+
+/* Returns true if the list has the client and each of its claims. claims may be NULL. */
+bool trusted_proxies_list_has_all(const struct ip_address_list *list, struct str client,
+                                  const struct trusted_proxies_claims *claims);
 
 #endif

@@ -40,7 +40,7 @@ static const struct policy *policy_of(const struct proxy_request *r, struct str 
 {
     struct http_head head = *r->down->request;
     struct router_request request = {
-        .head = &head, .method = STR("GET"), .client = client_ip_address(r)};
+        .head = &head, .method = STR("GET"), .client = client_ip_address(r), .claims = r->claims};
     struct router_match m;
     struct str raw;
     struct str query;

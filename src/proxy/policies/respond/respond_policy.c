@@ -61,13 +61,6 @@ static bool uses(const void *config, enum policy_hook hook)
     return hook == c->phase;
 }
 
-static bool is_exempt(const struct respond_config *c, struct str client)
-{
-    struct ip_address address;
-    return c->exempt.n > 0 && ip_address_parse(client, &address) &&
-           ip_address_in_list(&address, &c->exempt);
-}
-
 static bool add_retry_after(const struct respond_config *c, struct arena *a,
                             struct http_headers *fields)
 {
@@ -81,7 +74,7 @@ static enum proxy_action respond(struct proxy_request *r, const void *config)
     const struct respond_config *c = config;
     struct arena *a = &r->down->arena;
     struct http_headers own = {0};
-    if (is_exempt(c, client_ip_address(r)))
+    if (c->exempt.n > 0 && client_ip_is_listed(r, &c->exempt))
         return PROXY_NEXT;
     if ((c->content_type.len > 0 &&
          !http_head_add(&own, a, STR("Content-Type"), c->content_type)) ||

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "config/model/model.h"
+#include "config/model/policies/restrictions.h"
 #include "config/routing/host_pattern.h"
 #include "core/base/log.h"
 #include "core/codec/ip_address.h"
@@ -100,12 +101,27 @@ void proxy_access_finish(struct proxy_access *a)
 
 enum proxy_action proxy_access_client(struct proxy_request *r)
 {
-    struct ip_address client;
-    if (ip_address_parse(client_ip_address(r), &client) &&
-        ip_address_in_list(&client, &r->proxy->access.allow_list))
+    if (client_ip_is_listed(r, &r->proxy->access.allow_list))
         return PROXY_NEXT;
-    return proxy_error_reject(r, PROXY_CODE_ADDRESS_NOT_ALLOWED, "client is not on the allow list",
-                              no_detail);
+    return client_ip_reject(r, PROXY_CODE_ADDRESS_NOT_ALLOWED, "client is not on the allow list");
+}
+
+enum proxy_action proxy_access_check_claims(struct proxy_request *r,
+                                            const struct router_request *request)
+{
+    struct router_request unclaimed = *request;
+    struct router_match m __attribute__((uninitialized));
+    unclaimed.claims = NULL;
+    if (router_select(r->ns->router, &unclaimed, &m) == ROUTER_FOUND) {
+        const struct catalog_route *other = m.target;
+        const struct guard_settings own = {r->route->model, r->route->ns};
+        const struct guard_settings wanted = {other->model, other->ns};
+        if (other == r->route ||
+            guard_settings_include(own, wanted,
+                                   restrictions_responder(wanted, POLICIES_RESPONDS_EARLY)))
+            return PROXY_NEXT;
+    }
+    return client_ip_reject(r, PROXY_CODE_ADDRESS_NOT_ALLOWED, "this client is not allowed");
 }
 
 static bool match(const struct proxy_access_hosts *hosts, struct str host)
@@ -149,8 +165,11 @@ static uint16_t https_port(const struct proxy_request *r, const char *ns,
 static uint16_t host_status(const struct proxy_request *r)
 {
     const struct http_head *head = r->down->request;
-    const struct router_request request = {
-        .head = head, .method = head->method, .path = r->path, .client = client_ip_address(r)};
+    const struct router_request request = {.head = head,
+                                           .method = head->method,
+                                           .path = r->path,
+                                           .client = client_ip_address(r),
+                                           .claims = r->claims};
     struct router_match m __attribute__((uninitialized));
     if (!str_starts(r->path, STR("/")) ||
         router_select(r->ns->router, &request, &m) != ROUTER_FOUND)

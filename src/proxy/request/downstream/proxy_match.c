@@ -16,6 +16,7 @@
 #include "proxy/catalog/catalog_service.h"
 #include "proxy/policy_api/policy.h"
 #include "proxy/request/client_ip.h"
+#include "proxy/request/downstream/proxy_access.h"
 #include "proxy/request/downstream/proxy_raw_path.h"
 #include "proxy/request/forward/proxy_hops.h"
 #include "proxy/request/observe/proxy_series.h"
@@ -91,8 +92,11 @@ static void use_namespace_of_route(struct proxy_request *r)
     struct router_match m __attribute__((uninitialized));
     struct router *router = r->ns->router;
     const struct http_head *head = r->down->request;
-    struct router_request request = {
-        .head = head, .method = head->method, .path = r->path, .client = client_ip_address(r)};
+    struct router_request request = {.head = head,
+                                     .method = head->method,
+                                     .path = r->path,
+                                     .client = client_ip_address(r),
+                                     .claims = r->claims};
     if (str_eq(head->method, STR("OPTIONS")))
         catalog_preflight_resolve(r->proxy->policies, router, &request);
     if (router_select(router, &request, &m) != ROUTER_FOUND)
@@ -222,8 +226,11 @@ enum proxy_action proxy_match_route(struct proxy_request *r)
 {
     struct router_match m __attribute__((uninitialized));
     const struct http_head *head = r->down->request;
-    struct router_request request = {
-        .head = head, .method = head->method, .path = r->path, .client = client_ip_address(r)};
+    struct router_request request = {.head = head,
+                                     .method = head->method,
+                                     .path = r->path,
+                                     .client = client_ip_address(r),
+                                     .claims = r->claims};
     if (head->method.len == sizeof("OPTIONS") - 1)
         catalog_preflight_resolve(r->proxy->policies, r->ns->router, &request);
     enum router_result result = router_select(r->ns->router, &request, &m);
@@ -233,6 +240,8 @@ enum proxy_action proxy_match_route(struct proxy_request *r)
     switch (result) {
     case ROUTER_FOUND:
         action = bind_route(r, &request, &m);
+        if (r->claims != NULL && action == PROXY_NEXT)
+            action = proxy_access_check_claims(r, &request);
         if (action == PROXY_NEXT &&
             (!r->is_plain_path || r->proxy->options.ambiguity_options != 0 ||
              router_may_guard(r->ns->router, r->path)))

@@ -57,8 +57,10 @@ static enum proxy_action respond(struct proxy_request *r, struct str allow, stru
 static enum proxy_action respond_options(struct proxy_request *r)
 {
     char allow[ALLOW_SIZE] = "";
-    const struct router_request request = {
-        .head = r->down->request, .path = r->path, .client = client_ip_address(r)};
+    const struct router_request request = {.head = r->down->request,
+                                           .path = r->path,
+                                           .client = client_ip_address(r),
+                                           .claims = r->claims};
     const struct catalog_namespace *ns = proxy_listener_namespace(r);
     if (ns != NULL)
         router_allow_request(ns->router, &request, allow, sizeof(allow));

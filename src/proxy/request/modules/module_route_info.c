@@ -4,6 +4,7 @@
 #include "config/model/modules/guard_modules.h"
 #include "config/routing/route_input.h"
 #include "config/routing/route_rule.h"
+#include "core/codec/http/trusted_proxies.h"
 #include "core/codec/json/json_access.h"
 #include "proxy/catalog/catalog_route.h"
 #include "proxy/catalog/catalog_service.h"
@@ -43,7 +44,8 @@ static bool meets_conditions(const struct model_route *m, const struct module_ro
         if (str_eq_nocase(str_of(name), STR("Host")))
             json_put(match.when, "headers", json_pack("{s:O}", name, condition));
     }
-    const struct router_request request = {.head = o->head, .client = o->client};
+    const struct router_request request = {
+        .head = o->head, .client = o->client, .claims = o->claims};
     struct route_input input = {.request = &request, .work = ROUTE_INPUT_WORK_MAX};
     const struct route_rule_condition *failed = NULL;
     struct route_rule *rule = route_rule_create_for(&match, m->ns, m->name);
@@ -51,6 +53,15 @@ static bool meets_conditions(const struct model_route *m, const struct module_ro
     route_rule_destroy(rule);
     json_decref(match.when);
     return holds;
+}
+
+static bool rejects_client(const struct policy_type *t, const void *config,
+                           const struct module_route_info_origin *o)
+{
+    bool rejects = t->rejects_address(config, o->client);
+    for (uint32_t i = 0; !rejects && o->claims != NULL && i < o->claims->n; i++)
+        rejects = t->rejects_address(config, o->claims->v[i]);
+    return rejects;
 }
 
 bool module_route_info_write(struct buf *out, struct catalog_route *route,
@@ -74,7 +85,7 @@ bool module_route_info_write(struct buf *out, struct catalog_route *route,
         if (p->configs[id] != NULL && t->describe != NULL)
             t->describe(p->configs[id], json_object_get(p->source, t->section), origin->head, info);
         if (p->configs[id] != NULL && t->rejects_address != NULL)
-            is_reachable = is_reachable && !t->rejects_address(p->configs[id], origin->client);
+            is_reachable = is_reachable && !rejects_client(t, p->configs[id], origin);
     }
     json_put_bool(info, "isReachable", is_reachable);
     const bool fits = json_text_write(out, info);

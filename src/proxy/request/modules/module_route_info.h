@@ -6,12 +6,14 @@
 
 struct catalog_route;
 struct http_head;
+struct trusted_proxies_claims;
 
 /* The request whose module asks. */
 struct module_route_info_origin {
     const struct http_head *head;
     struct str client;
-    struct str listener; /* empty: a port of the configuration */
+    struct trusted_proxies_claims *claims; /* may be NULL */
+    struct str listener;                   /* empty: a port of the configuration */
     bool is_https;
 };
 

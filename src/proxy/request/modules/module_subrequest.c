@@ -273,6 +273,16 @@ static void release_client(struct http_client *c)
     unref(container_of(c, struct parent, client));
 }
 
+static bool copy_claims(struct parent *p, const struct trusted_proxies_claims *claims)
+{
+    struct trusted_proxies_claims *copy = arena_alloc(&p->arena, sizeof(*copy));
+    bool ok = copy != NULL;
+    for (; ok && copy->n < claims->n; copy->n++)
+        ok = arena_copy(&p->arena, claims->v[copy->n], &copy->v[copy->n]);
+    p->origin.claims = copy;
+    return ok;
+}
+
 static bool copy_request(struct parent *p, const struct proxy_request *r)
 {
     const struct exchange *x = r->down;
@@ -293,6 +303,7 @@ static bool copy_request(struct parent *p, const struct proxy_request *r)
     p->origin.is_https = client_ip_secure(r);
     return http_head_copy(&p->arena, x->request, &p->head) &&
            arena_copy(&p->arena, client_ip_address(r), &p->origin.client) &&
+           (r->claims == NULL || copy_claims(p, r->claims)) &&
            (l == NULL ||
             arena_copy(&p->arena, str_of(catalog_listeners_model(l)->name), &p->origin.listener)) &&
            arena_copy(&p->arena, x->certificate, &p->certificate) &&

@@ -118,15 +118,6 @@ static bool uses_headers(const struct entry *k)
     return is_true(k, "use-forwarded-headers") || is_true(k, "enable-real-ip");
 }
 
-static json_t *read_proxy_protocol(const struct entry *k)
-{
-    if (!is_true(k, "use-proxy-protocol"))
-        return is_off(k->text) ? unneeded("it is off") : lost("must be true or false");
-    if (!uses_headers(k))
-        json_put_string(k->values, "clientIpHeader", "none");
-    return set(k, NULL, "proxyProtocol", json_true());
-}
-
 /* Returns a new array, or NULL unless all ranges are valid. */
 static json_t *trusted_ranges(const struct entry *k)
 {
@@ -142,6 +133,22 @@ static json_t *trusted_ranges(const struct entry *k)
     json_t *same = is_valid && json_array_size(ranges) > 0 ? nginx_access_ranges(ranges) : NULL;
     json_decref(ranges);
     return same;
+}
+
+static json_t *read_proxy_protocol(const struct entry *k)
+{
+    if (!is_true(k, "use-proxy-protocol"))
+        return is_off(k->text) ? unneeded("it is off") : lost("must be true or false");
+    json_t *ranges = trusted_ranges(k);
+    const bool has_ranges = ranges != NULL;
+    json_decref(ranges);
+    if (!uses_headers(k))
+        json_put_string(k->values, "clientIpHeader", "none");
+    json_t *result = set(k, NULL, "proxyProtocol", json_true());
+    if (has_ranges)
+        return result;
+    json_decref(result);
+    return lost("proxyProtocol needs trustedProxies: set it to the ranges of your load balancers");
 }
 
 /* Without ranges, ingress-nginx lets every client name its own address. */

@@ -118,6 +118,23 @@ static void check_port(struct check *c, const struct change_part *part)
     buf_finish(&ranges);
 }
 
+static bool trusts_any_peer(const struct model_resource *r)
+{
+    return r != NULL && r->listener.proxy_protocol == MODEL_LISTENER_PROXY_ON &&
+           r->listener.trusted_proxies.n == 0;
+}
+
+static void check_proxy_protocol(struct check *c, const struct change_part *part)
+{
+    if (!trusts_any_peer(part->resource) || c->ports->has_trusted_proxies)
+        return;
+    const bool is_new =
+        change_part_is_new(part, CHANGE_FROM_STORE) && !trusts_any_peer(part->before);
+    change_check_problem(is_new ? c->problems : c->warnings, part->path, "proxyProtocol",
+                         "lets any peer choose its address: list your load balancers in "
+                         "trustedProxies or proxy.trusted_proxies");
+}
+
 static void check_neighbors(struct check *c, const struct change_part *part)
 {
     const struct model_listener *l = &part->resource->listener;
@@ -265,6 +282,7 @@ static void check_listeners(struct check *c)
             continue;
         (void)find(c, part->ref.name); /* for the check of its routes' conflicts */
         check_port(c, part);
+        check_proxy_protocol(c, part);
         check_namespaces(c, part);
         check_neighbors(c, part);
         check_cert_from(c, part);
