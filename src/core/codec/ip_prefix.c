@@ -16,7 +16,8 @@ static bool embeds_ipv4(const struct ip_address *a)
 struct str ip_prefix_of(struct str address, unsigned bits, char space[IP_ADDRESS_TEXT_SIZE])
 {
     struct ip_address a;
-    if (bits == 0 || bits >= sizeof(a.bytes) * CHAR_BIT || !ip_address_parse(address, &a) ||
+    if (bits == 0 || bits >= sizeof(a.bytes) * CHAR_BIT ||
+        str_index(address, ':', 0) == address.len || !ip_address_parse(address, &a) ||
         embeds_ipv4(&a))
         return address;
     const size_t whole = bits / CHAR_BIT;

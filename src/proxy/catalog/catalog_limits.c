@@ -1,11 +1,12 @@
 /* A scope joins names with NULs, which is unambiguous because names are not empty and have no
  * control characters:
  *
- *   rateLimit, maxConcurrent   NAMESPACE \0 ROUTE
+ *   maxConcurrent              NAMESPACE \0 ROUTE
+ *   rateLimit                  NAMESPACE \0 ROUTE \0 PERIOD \0 FILL \0
  *   rateWindows                NAMESPACE \0 ROUTE \0 PERIOD \0 FILL
  *   a named limit              NAMESPACE \0 \0 NAME \0 PERIOD \0 FILL
  *
- * With limitGroup, ROUTE is \0 \0 GROUP, and the scope of rateLimit ends with \0 PERIOD \0 FILL \0.
+ * With limitGroup, ROUTE is \0 \0 GROUP.
  *
  * FILL is the time in which an empty bucket fills. A bucket stores when it is full again, so one
  * that outlived a change to a shorter FILL would reject everything until the difference has passed.
@@ -79,15 +80,13 @@ static bool has_group(const struct model_route *route)
 static struct str window_scope(const struct model_route *route,
                                const struct catalog_limits_quota *q, bool is_rate_limit)
 {
-    if (has_group(route)) {
-        struct str scope = format("%s%c%c%c%s%c%u%c%llu%c", route->ns, 0, 0, 0, route->rates.group,
-                                  0, q->period_s, 0, fill_ms_of(q), 0);
-        scope.len -= is_rate_limit ? 0 : 1;
-        return scope;
-    }
-    if (is_rate_limit)
-        return format("%s%c%s", route->ns, 0, route->name);
-    return format("%s%c%s%c%u%c%llu", route->ns, 0, route->name, 0, q->period_s, 0, fill_ms_of(q));
+    struct str scope = has_group(route)
+                           ? format("%s%c%c%c%s%c%u%c%llu%c", route->ns, 0, 0, 0,
+                                    route->rates.group, 0, q->period_s, 0, fill_ms_of(q), 0)
+                           : format("%s%c%s%c%u%c%llu%c", route->ns, 0, route->name, 0, q->period_s,
+                                    0, fill_ms_of(q), 0);
+    scope.len -= is_rate_limit ? 0 : 1;
+    return scope;
 }
 
 static void add_own_windows(struct catalog_limits *l, const struct model_route *route)

@@ -7,6 +7,7 @@ import { assertError, coded, invalid } from '../lib/errors.mjs';
 import { Gateway, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { metrics } from '../lib/metrics.mjs';
 import { Raw } from '../lib/raw.mjs';
+import { reload } from '../lib/store_folder.mjs';
 
 const gateway = new Gateway({ proxy: { x_forwarded_for_depth: 1 } });
 before(async () => {
@@ -119,10 +120,10 @@ test('a limit by caller returns the tokens that were taken before authentication
     assert.deepEqual(remaining(await get('/own', bob)), { route: 2, 'route-1d': 4 });
 });
 
-test('IPv6 clients count by prefix where a limit says so', async () => {
+test('IPv6 clients count by /64, unless a limit has another prefix', async () => {
     await define({ sites: { windows: ['1/1d'], limitIpv6Prefix: 48 } });
-    await route('whole', { rateWindows: ['1/1d'] });
-    await route('net', { rateWindows: ['1/1d'], limitIpv6Prefix: 64 });
+    await route('whole', { rateWindows: ['1/1d'], limitIpv6Prefix: 128 });
+    await route('net', { rateWindows: ['1/1d'] });
     await route('site', { sharedLimits: ['sites'] });
     const clients = ['2001:db8:0:1::1', '2001:db8:0:1:ffff::2', '2001:db8:0:2::1', '192.0.2.1', '192.0.2.2'];
     for (const [path, expected] of [['/whole', [200, 200, 200, 200, 200]], ['/net', [200, 429, 200, 200, 200]], ['/site', [200, 429, 429, 200, 200]]]) {
@@ -132,9 +133,28 @@ test('IPv6 clients count by prefix where a limit says so', async () => {
     }
 });
 
+test('a changed period starts new buckets, and a changed number of requests does not', async () => {
+    await route('period', { rateLimit: 2, ratePeriod: '24h' });
+    assert.deepEqual(await statuses(3, '/period'), [200, 200, 429]);
+    await route('period', { rateLimit: 3, ratePeriod: '24h' });
+    assert.deepEqual(await statuses(1, '/period'), [429]);
+    await route('period', { rateLimit: 2, ratePeriod: '1h' });
+    assert.deepEqual(await statuses(3, '/period'), [200, 200, 429]);
+});
+
+test('a reload that changes the period of proxy.rate_limit starts new buckets', () => withGateway({
+    workers: 1, proxy: { rate_limit: { requests: 1, period: '24h' } },
+}, async (g) => {
+    const twice = async () => [(await g.proxy('/')).status, (await g.proxy('/')).status];
+    assert.equal((await twice())[1], 429);
+    g.config.proxy.rate_limit.period = '1h';
+    await reload(g);
+    assert.deepEqual(await twice(), [404, 429]);
+}));
+
 test('proxy.limit_ipv6_prefix covers the per-client limits, and is the default of routes', () => withGateway({
     workers: 1,
-    proxy: { proxy_protocol: 'on', limit_ipv6_prefix: 64, max_connections_per_client: 3, rate_limit: { requests: 2, period: '24h' } },
+    proxy: { proxy_protocol: 'on', trusted_proxies: ['127.0.0.1'], limit_ipv6_prefix: 48, max_connections_per_client: 3, rate_limit: { requests: 2, period: '24h' } },
 }, async (g) => {
     await g.put('route', fields('r', { modules: [], rateWindows: ['1/1d'] }));
     const open = [];
@@ -144,7 +164,7 @@ test('proxy.limit_ipv6_prefix covers the per-client limits, and is the default o
         return [Number(c.text.split(' ')[1]), /connection: close/i.test(c.text)];
     };
     assert.deepEqual(await status('2001:db8::1', '/r'), [501, false]);
-    assert.deepEqual(await status('2001:db8::2', '/r'), [429, false]);
+    assert.deepEqual(await status('2001:db8:0:2::2', '/r'), [429, false]);
     assert.deepEqual(await status('2001:db8::3', '/none'), [429, false]);
     assert.deepEqual(await status('2001:db8::4', '/none'), [429, true]);
     assert.deepEqual(await status('2001:db8:1::1', '/r'), [501, false]);

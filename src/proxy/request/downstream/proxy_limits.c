@@ -4,6 +4,7 @@
 #include "proxy/request/downstream/proxy_limits.h"
 
 #include <assert.h>
+#include <endian.h>
 
 #include "core/base/container.h"
 #include "core/base/now.h"
@@ -100,7 +101,7 @@ static struct cluster_rates_bucket locate(const struct proxy_options *o,
         return cluster_rates_locate(o->cluster_rates, s);
     const uint64_t key =
         s->ns.len > 0 ? node_segment_owned_key(o->node, KEY_ROUTE, s->ns, s->scope, s->identity)
-                      : node_segment_key(o->node, KEY_CLIENT, s->identity, (struct str){0});
+                      : node_segment_key(o->node, KEY_CLIENT, s->identity, s->scope);
     return (struct cluster_rates_bucket){.key = key, .rate = s->rate};
 }
 
@@ -209,8 +210,13 @@ enum proxy_action proxy_limits_client(struct proxy_request *r)
 {
     const struct proxy_options *o = &r->proxy->options;
     char space[IP_ADDRESS_TEXT_SIZE];
-    const struct cluster_rates_subject s = {
-        .identity = client_identity(r, 0, space), .rate = o->client_rate, .block = o->client_block};
+    /* A reload that changes the time in which a bucket fills starts new ones: see catalog_limits.c. */
+    const uint64_t fill_s =
+        htole64((o->client_rate.period_ns * o->client_rate.burst + NS_PER_S / 2) / NS_PER_S);
+    const struct cluster_rates_subject s = {.scope = {(const char *)&fill_s, sizeof(fill_s)},
+                                            .identity = client_identity(r, 0, space),
+                                            .rate = o->client_rate,
+                                            .block = o->client_block};
     if (o->client_requests_max > 0) {
         const uint64_t key = node_segment_key(o->node, KEY_CLIENT, s.identity, (struct str){0});
         if (limits_of(r) == NULL)

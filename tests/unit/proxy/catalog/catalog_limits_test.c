@@ -48,7 +48,7 @@ static void test_limit_by(void **state)
         assert_int_equal(l->windows.v[0].quota.rate.burst, 4);
         assert_int_equal(l->concurrent_max, 7);
         assert_true(str_eq(l->scope, STR("n\0r")));
-        assert_true(str_eq(l->windows.v[0].scope, l->scope));
+        assert_true(str_eq(l->windows.v[0].scope, STR("n\0r\0001\0001000\0")));
         catalog_limits_destroy(l);
     }
 }
