@@ -187,6 +187,7 @@ static const nghttp2_option *session_options(void)
     if (nghttp2_option_new(&instance) != 0)
         abort();
     nghttp2_option_set_no_auto_window_update(instance, 1);
+    nghttp2_option_set_no_rfc9113_leading_and_trailing_ws_validation(instance, 1);
     nghttp2_option_set_max_send_header_block_length(instance, H2_HEADERS_MAX);
     return instance;
 }

@@ -170,8 +170,14 @@ static const struct http1_error *add_header(struct http2_head *h, struct str nam
     const enum http_header_id id = http_head_header_id(name);
     bool keep = false;
     struct str text;
+    /* RFC 9113 section 8.2.1 forbids whitespace around a value, but real peers send it. */
+    bool is_valid = http_head_is_value(value);
+    if (!is_valid) {
+        value = str_trim(value);
+        is_valid = http_head_is_value(value);
+    }
     h->is_malformed = h->is_malformed || is_forbidden(id, name, value);
-    if (!http_head_is_value(value))
+    if (!is_valid)
         return &http1_error_bad_field_value;
     if (!arena_copy(h->arena, value, &text))
         return &http1_error_head_too_large;

@@ -131,6 +131,18 @@ static void test_invalid_requests(void **state)
         assert_ptr_equal(request(heads[i].fields, false), heads[i].error);
 }
 
+static void test_values_are_trimmed(void **state)
+{
+    (void)state;
+    assert_null(request(GET "a:  \t1 2 \nb:  \nte: trailers \ncontent-length: 3 \n", false));
+    assert_false(head.is_malformed);
+    assert_str(head.head.headers.v[0].value, "1 2");
+    assert_str(head.head.headers.v[1].value, "");
+    assert_int_equal(head.head.content_length, 3);
+    assert_ptr_equal(request(GET "a: 1\r \n", true), &http1_error_bad_field_value);
+    assert_non_null(request(":method: GET\n:scheme: http\n:authority: h\n:path: /a \n", true));
+}
+
 /* Violations that are specific to HTTP/2. */
 static void test_malformed(void **state)
 {
@@ -215,7 +227,7 @@ int main(void)
         T(test_request),   T(test_cookie_crumbs_count_as_one_header),
         T(test_connect),   T(test_invalid_requests),
         T(test_response),  T(test_trailers),
-        T(test_malformed),
+        T(test_malformed), T(test_values_are_trimmed),
 #undef T
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
