@@ -14,10 +14,12 @@ enum {
     BITS_GZIP = 15 + 16,
     BITS_ZLIB = 15,
     BITS_RAW = -15,
-    GZIP_MAGIC = 0x1f, /* first byte of a gzip member, RFC 1952 section 2.3.1 */
-    ZSTD_MAGIC = 0x28, /* first byte of a zstd frame, RFC 8878 section 3.1.1 */
-    ZSTD_WINDOW = 23,  /* 8 MiB, the maximum for HTTP (RFC 9659) */
-    ZLIB_METHOD = 8,   /* in the low nibble of the first byte, RFC 1950 section 2.2 */
+    GZIP_MAGIC = 0x1f,     /* first byte of a gzip member, RFC 1952 section 2.3.1 */
+    ZSTD_MAGIC = 0x28,     /* first byte of a zstd frame, RFC 8878 section 3.1.1 */
+    ZSTD_SKIPPABLE = 0x50, /* to 0x5f: that of a skippable frame, section 3.1.2 */
+    ZSTD_SKIPPABLE_MASK = 0xf0,
+    ZSTD_WINDOW = 23, /* 8 MiB, the maximum for HTTP (RFC 9659) */
+    ZLIB_METHOD = 8,  /* in the low nibble of the first byte, RFC 1950 section 2.2 */
     ZLIB_METHOD_MASK = 15,
 };
 
@@ -208,11 +210,16 @@ static enum content_coding_result run_zlib(struct layer *l, struct str *in, char
     return l->z.avail_out == 0 ? CONTENT_CODING_FULL : CONTENT_CODING_MORE;
 }
 
+static bool begins_zstd_frame(unsigned char first)
+{
+    return first == ZSTD_MAGIC || (first & ZSTD_SKIPPABLE_MASK) == ZSTD_SKIPPABLE;
+}
+
 /* Restarts the decoder and returns true if another gzip member (RFC 1952 section 2.2) or zstd frame
  * (RFC 8878 section 3.1) follows. */
 static bool start_next_member(struct layer *l, struct str in)
 {
-    if (l->coding == CODING_ZSTD && in.len > 0 && (unsigned char)in.p[0] == ZSTD_MAGIC) {
+    if (l->coding == CODING_ZSTD && in.len > 0 && begins_zstd_frame((unsigned char)in.p[0])) {
         l->done = false;
         return true;
     }

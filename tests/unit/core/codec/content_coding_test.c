@@ -178,12 +178,30 @@ static void drops_trailing_input(void **state)
     content_coding_destroy(c);
 }
 
+/* pzstd writes one before each frame. */
+static void skips_skippable_zstd_frames(void **state)
+{
+    (void)state;
+#define SKIPPABLE(magic) magic "\x2a\x4d\x18\x02\0\0\0xy"
+#define FRAME(text)      "\x28\xb5\x2f\xfd\x20\x03\x19\0\0" text
+    const struct str in =
+        STR(SKIPPABLE("\x50") FRAME("one") SKIPPABLE("\x50") FRAME("two") SKIPPABLE("\x5f"));
+    struct buf b;
+    buf_init(&b, PLAIN);
+    assert_int_equal(content_coding_decode(STR("zstd"), in, &b), CONTENT_CODING_DONE);
+    assert_string_equal(buf_cstr(&b), "onetwo");
+    assert_int_equal(content_coding_decode(STR("zstd"), str_slice(in, 0, in.len - 1), &b),
+                     CONTENT_CODING_BAD);
+    buf_finish(&b);
+}
+
 static const struct CMUnitTest tests[] = {
     cmocka_unit_test(decodes_whole_bodies),
     cmocka_unit_test(decodes_chunks_of_any_size),
     cmocka_unit_test(detects_corrupt_and_truncated_input),
     cmocka_unit_test(rejects_unsupported_coding_lists),
     cmocka_unit_test(drops_trailing_input),
+    cmocka_unit_test(skips_skippable_zstd_frames),
 };
 
 int main(void)
