@@ -46,6 +46,10 @@ struct call {
     struct loop_task task;
     struct fetch_curl_slots_item slot;
     struct timeout timer;
+    struct timeout idle; /* libcurl's low-speed limit is an average, not the time between reads */
+    uint64_t idle_timeout_ms;
+    bool has_progress; /* since idle was last set */
+    bool is_uploading; /* libcurl has begun to read the request body */
     CURL *easy;
     struct curl_slist *headers;
     struct str host;
@@ -106,6 +110,7 @@ static size_t on_body(const char *bytes, size_t size, size_t count, void *user)
     }
     if (n > 0 && !buf_add(&c->in, (struct str){bytes, n}))
         return 0;
+    c->has_progress = true;
     schedule(c);
     return n;
 }
@@ -149,8 +154,9 @@ static size_t on_upload(char *to, size_t size, size_t count, void *user)
 {
     struct call *c = user;
     const struct str left = buf_str(&c->upload);
-    if (c->owner_waits)
-        schedule(c);
+    c->is_uploading = true;
+    c->has_progress |= left.len > 0;
+    schedule(c);
     if (left.len == 0 && !c->x.end_sent) {
         c->upload_paused = true;
         return CURL_READFUNC_PAUSE;
@@ -241,6 +247,7 @@ static void release(struct call *c)
     descriptors_return(c->ticket);
     fetch_curl_slots_release(&c->client->slots, &c->slot);
     timeout_finish(&c->timer);
+    timeout_finish(&c->idle);
     fetch_curl_dns_finish(&c->dns);
     curl_slist_free_all(c->headers);
     buf_finish(&c->upload);
@@ -353,6 +360,25 @@ static void continue_upload(struct call *c)
     (void)curl_easy_pause(c->easy, c->paused ? CURLPAUSE_RECV : CURLPAUSE_CONT);
 }
 
+/* As in the other clients, only the time counts in which a body waits for the peer. */
+static void update_idle_timer(struct call *c)
+{
+    const bool reads = c->has_head && c->credit > 0;
+    const bool writes = c->is_uploading && c->upload.len > 0;
+    if (c->finished || (!reads && !writes) || c->idle_timeout_ms == 0)
+        timeout_clear(&c->idle);
+    else if (c->has_progress || !timeout_is_set(&c->idle))
+        timeout_set(&c->idle, c->idle_timeout_ms);
+    c->has_progress = false;
+}
+
+static void on_idle(struct timeout *t)
+{
+    struct call *c = container_of(t, struct call, idle);
+    if (!c->has_progress && !c->finished)
+        abort_call(c, EXCHANGE_TIMEOUT, "the peer was idle for too long");
+}
+
 static void on_task(struct loop_task *t)
 {
     struct call *c = container_of(t, struct call, task);
@@ -366,6 +392,7 @@ static void on_task(struct loop_task *t)
     }
     deliver(c);
     continue_upload(c);
+    update_idle_timer(c);
     if (c->x.reset_done)
         release(c);
     else if (c->abort_reason != NULL || (c->finished && c->result != CURLE_OK))
@@ -465,6 +492,8 @@ static struct exchange *client_open(struct http_client *client, const struct htt
     c->abort_code = EXCHANGE_PROTOCOL;
     c->port = r->port;
     c->connect_timeout_ms = r->connect_timeout_ms;
+    c->idle_timeout_ms = r->idle_timeout_ms > 0 ? r->idle_timeout_ms : k->options.idle_timeout_ms;
+    timeout_init(&c->idle, k->loop, on_idle);
     fetch_curl_dns_init(&c->dns, k->loop, k->options.resolver, on_resolved);
     if (!arena_copy(&c->x.arena, r->host, &c->host) ||
         !arena_copy(&c->x.arena, r->tenant, &c->tenant))

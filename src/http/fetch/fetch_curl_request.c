@@ -120,9 +120,6 @@ static void set_limits(struct request *q, const struct http_client_request *r)
     set_long(q, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1);
     set_long(q, CURLOPT_FOLLOWLOCATION, 0);
     set_long(q, CURLOPT_CONNECTTIMEOUT_MS, (long)r->connect_timeout_ms);
-    set_long(q, CURLOPT_LOW_SPEED_LIMIT, 1);
-    const uint64_t idle_ms = r->idle_timeout_ms > 0 ? r->idle_timeout_ms : o->idle_timeout_ms;
-    set_long(q, CURLOPT_LOW_SPEED_TIME, (long)((idle_ms + MS_PER_S - 1) / MS_PER_S));
     set_long(q, CURLOPT_MAXAGE_CONN, (long)((o->keepalive_ms + MS_PER_S - 1) / MS_PER_S));
     set_long(q, CURLOPT_MAXLIFETIME_CONN, LIFETIME_S);
     if (http_auth_binds_connection(&r->head->headers))

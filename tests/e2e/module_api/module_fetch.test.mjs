@@ -534,6 +534,21 @@ test('a proxy of the environment is used, but for the names it excepts', async (
     }
 });
 
+test('through a proxy, the idle timeout is the time between two reads', async (t) => {
+    const proxy = http.createServer((req, res) => {
+        let left = 5;
+        const beat = setInterval(() => (--left > 0 ? res.write('.') : req.url.endsWith('/beats') && res.end('end')), 1200);
+        res.on('close', () => clearInterval(beat)).flushHeaders();
+    });
+    const url = `http://127.0.0.1:${await listen(proxy)}`;
+    t.after(() => proxy.close().closeAllConnections());
+    await withGateway({ workers: 1, limits: { fetch_idle_timeout_ms: 3000 } }, async (behind) => {
+        const [beats, stalls] = await Promise.all(['beats', 'stalls'].map((path) => run(`fetch("http://events.localhost/${path}").then((r) => r.text())`, behind)));
+        assert.equal(beats, '....end');
+        assert.match(stalls, /^! .*timed out between bytes/);
+    }, { env: { http_proxy: url, no_proxy: '127.0.0.1' } });
+});
+
 // Proxies that lead to where they are told, and note it: by CONNECT, and by SOCKS 5 with an IPv4 address.
 function tunnels(told) {
     const lead = (client, port, host, reply) => {
