@@ -84,6 +84,7 @@ test('invalid objects block no others, and their rules are closed', async () => 
         moduleOf('shop/broken', 'export const requestModifier = ( => {};'),
         httpRoute('shop/guarded', 'blue', withModule('broken')),
         httpRoute('shop/regex', 'blue', { rule: { matches: [{ path: { type: 'RegularExpression', value: '/(' } }] } }),
+        httpRoute('shop/typo', 'blue', { rule: { ...withModule('broken').rule, matches: [{ path: { type: 'RegularExpression', value: '/(' } }] } }),
         httpRoute('shop/nul', 'blue', { rule: { filters: [{ type: 'RequestHeaderModifier', requestHeaderModifier: { set: [{ name: 'X\0', value: 'a' }] } }] } }),
         { ...httpRoute('shop/shapeless', 'blue'), spec: { parentRefs: 7, rules: 'none' } },
         httpRoute('shop/valid', 'v1'),
@@ -97,6 +98,8 @@ test('invalid objects block no others, and their rules are closed', async () => 
 
     api.put(moduleOf('shop/broken', 'export const requestModifier = () => {};'));
     await cluster.serves('guarded', 'blue');
+    await cluster.serves('typo', 500);
+    await cluster.serves('regex', 'blue');
     api.delete('HTTPRoute', 'shop', 'broad');
     await cluster.serves('other', 404);
 });

@@ -6,8 +6,8 @@
  * hostname keeps its precedence.
  *
  * A rule that cannot be served as written still takes its requests, and responds 500. Otherwise a
- * broader rule would serve them without its filters. Only a match that cannot be expressed is
- * dropped. */
+ * broader rule would serve them without its filters. A match that cannot be expressed is dropped,
+ * unless its rule may be a guard: a wider match then responds 500. */
 #include "config/model/fields/fields.h"
 #include "control/kube/gateway/route_parents.h"
 #include "control/kube/gateway/rule_action.h"
@@ -98,6 +98,28 @@ static const char *add_resource(const struct route *r, const struct place *at, c
     return error != NULL ? error : kube_run_add(t, MODEL_ROUTE, json_incref(resource));
 }
 
+/* A Module may reject requests, and an invalid Policy shows no sections. */
+static bool may_guard(const json_t *rule, const json_t *action)
+{
+    json_each (filter, json_path_get(rule, "filters")) {
+        if (json_path_is(filter, "type", "ExtensionRef"))
+            return true;
+    }
+    return json_is_object(json_path_get(action, "policies.auth")) ||
+           json_is_object(json_path_get(action, "policies.access"));
+}
+
+/* Returns false if not even the widest match can be expressed. */
+static bool close_wider(const struct route *r, const struct place *at, const json_t *match)
+{
+    const json_t *closed = kube_run_hold(r->t, rule_action_closed());
+    for (enum rule_match_width width = 0; width < RULE_MATCH_WIDTHS; width++) {
+        if (add_resource(r, at, rule_match_widen(r->t, match, width), closed) == NULL)
+            return true;
+    }
+    return false;
+}
+
 /* Returns true if any match is served with the action. */
 static bool add_matches(struct route *r, struct place at, const json_t *rule, const json_t *action)
 {
@@ -112,9 +134,12 @@ static bool add_matches(struct route *r, struct place at, const json_t *rule, co
             continue;
         const char *of_match =
             add_resource(r, &at, match, kube_run_hold(r->t, rule_action_closed()));
+        const char *consequence = of_match != NULL ? "a match is ignored" : "its requests fail";
+        if (of_match != NULL && may_guard(rule, action) && close_wider(r, &at, match))
+            consequence = "all requests that it may guard fail";
         set_invalid(r, at.rule,
                     (struct kube_problem){"UnsupportedValue", of_match != NULL ? of_match : error},
-                    of_match != NULL ? "a match is ignored" : "its requests fail");
+                    consequence);
     }
     return is_served;
 }

@@ -1,5 +1,6 @@
 #include "control/kube/gateway/rule_match.h"
 
+#include "config/routing/regexp.h"
 #include "control/kube/kube_name.h"
 #include "core/codec/json/json_path.h"
 
@@ -87,4 +88,36 @@ const char *rule_match_apply(struct kube_run *t, const json_t *match, json_t *ro
     json_put(route, "methods",
              json_pack("[s]", is_grpc ? "*" : json_path_text_or(match, "method", "*")));
     return NULL;
+}
+
+static json_t *with_any_values(const json_t *conditions)
+{
+    json_t *list = json_array();
+    json_each (entry, conditions) {
+        json_push(list, json_pack("{s:s, s:s, s:s}", "name", json_path_text(entry, "name"), "type",
+                                  "RegularExpression", "value", ".*"));
+    }
+    return list;
+}
+
+const json_t *rule_match_widen(struct kube_run *t, const json_t *match, enum rule_match_width width)
+{
+    json_t *wide = kube_run_hold(t, json_object());
+    if (width < RULE_MATCH_NO_CONDITIONS) {
+        json_put(wide, "headers", with_any_values(json_path_get(match, "headers")));
+        json_put(wide, "queryParams", with_any_values(json_path_get(match, "queryParams")));
+    }
+    if (width < RULE_MATCH_PATH_PREFIX) {
+        json_put_shared(wide, "path", json_path_get(match, "path"));
+        json_put_shared(wide, "method", json_path_get(match, "method"));
+        return wide;
+    }
+    char text[MODEL_NAME_MAX];
+    struct str prefix = {text, regexp_literal_prefix(str_of(json_path_text(match, "path.value")),
+                                                     text, sizeof(text))};
+    prefix.len = str_index(prefix, '\\', 0); /* it could end the quotation */
+    json_put(wide, "path",
+             json_pack("{s:s, s:s}", "type", "RegularExpression", "value",
+                       kube_run_format(t, "\\Q%.*s\\E.*", STR_ARG(prefix))));
+    return wide;
 }

@@ -46,6 +46,15 @@ static void test_matches(void **state)
           "route shop/http:r:0:1: {service: \"a:80\"}\n"
           "HTTPRoute shop/r: {parents: [{conditions: {Accepted: \"True\", PartiallyInvalid: "
           "True/UnsupportedValue}}]}\n"}},
+        {"an invalid match of a rule that may guard closes what it may have meant",
+         {"- {kind: HTTPRoute, metadata: {name: r}, spec: {parentRefs: [{name: main}], rules: "
+          "[{matches: [{path: {type: RegularExpression, value: \"/admin/(\"}}, {path: {value: /b}, "
+          "headers: [{type: RegularExpression, name: V, value: \"(\"}]}], filters: [{type: "
+          "ExtensionRef, extensionRef: {group: dgate.io, kind: Policy, name: p}}], "
+          "backendRefs: [{name: a, port: 80}]}]}}\n",
+          "route shop/http:r:0:0: {paths: ['~\\Q/admin/\\E.*'], service: null}\n"
+          "route shop/http:r:0:1: {paths: [\"/b/**\"], service: null, when: {headers: {V: {regex: "
+          "\".*\"}}}}\n"}},
         {"gRPC methods",
          {"- {kind: GRPCRoute, metadata: {name: r}, spec: {parentRefs: [{name: main}], rules: "
           "[{matches: [{method: {service: s.S, method: M}}, {method: {service: s.S}}, {method: "
