@@ -71,6 +71,7 @@ test("the unit allows each system call of the workers' sandbox, and kills for no
     const members = (group) => groups.stdout.split(new RegExp(`^${group}\n`, 'm'))[1].split('\n\n')[0].match(/(?<=^ +)[@\w-]+$/gm);
     const expand = (names) => names.flatMap((name) => (name.startsWith('@') ? expand(members(name)) : name));
     const unit = readFileSync('packaging/dgate.service.in', 'utf8');
+    assert.match(unit, /^OOMPolicy=continue$/m);
     const listed = (pattern) => expand(unit.match(pattern).flatMap((line) => line.split(' ')));
     const [allowed, denied] = [listed(/(?<=^SystemCallFilter=)[^~].*/gm), listed(/(?<=^SystemCallFilter=~).*/gm)];
     const source = readFileSync('src/process/sandbox/syscall_filter.c', 'utf8').replace(/OPTIONAL_CALLS\[\] = [^;]+/, '');

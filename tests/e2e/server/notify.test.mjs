@@ -10,7 +10,7 @@ const directory = temporaryDirectory();
 const program = join(directory, 'notify_socket');
 test.before(() => execFileSync('cc', ['-D_GNU_SOURCE', resolve('tests/e2e/shim/notify_socket.c'), '-o', program]));
 
-// Messages, but for those of the watchdog, as [pid, text].
+// Messages, but for those of the watchdog and the timeouts, as [pid, text].
 class Manager {
     constructor(name) {
         this.name = name;
@@ -22,10 +22,10 @@ class Manager {
         return this.lines.split('\n').slice(1, -1).map((line) => [Number(line.slice(0, line.indexOf(' '))), line.slice(line.indexOf(' ') + 1)]);
     }
     get messages() {
-        return this.all.map(([, text]) => text).filter((text) => text !== 'WATCHDOG=1');
+        return this.all.map(([, text]) => text).filter((text) => !/^(WATCHDOG|EXTEND_TIMEOUT_USEC)=/.test(text));
     }
     get beats() {
-        return this.all.length - this.messages.length;
+        return this.all.filter(([, text]) => text === 'WATCHDOG=1').length;
     }
     async next(count) {
         return until(`message ${count}`, () => this.messages.length >= count && this.messages[count - 1], 30000);
@@ -48,6 +48,7 @@ test('a service manager is told of the start, reloads, upgrades and the end, and
     await withManager(join(directory, 'notify'), { WATCHDOG_USEC: '200000' }, async (gateway, manager) => {
         const ready = `READY=1|STATUS=proxy on 127.0.0.1:${gateway.proxyPort}, 2 workers`;
         assert.equal(await manager.next(1), ready);
+        assert.ok(manager.all.slice(0, 3).some(([, text]) => text === 'EXTEND_TIMEOUT_USEC=30000000'), manager.lines);
         for (const { pid } of gateway.children()) assert.doesNotMatch(readFileSync(`/proc/${pid}/environ`, 'utf8'), /NOTIFY_SOCKET|WATCHDOG/);
 
         const rows = [

@@ -15,8 +15,9 @@
 #include "core/base/mem.h"
 #include "core/base/now.h"
 #include "core/base/str.h"
+#include "core/base/time_units.h"
 
-enum { MESSAGE_SIZE = 2048 };
+enum { MESSAGE_SIZE = 2048, EXTEND_S = 30, EXTEND_EVERY_S = 5 };
 
 enum { SOCKET, WATCHDOG_USEC, WATCHDOG_PID };
 
@@ -26,6 +27,7 @@ static struct {
     char *values[ARRAY_LEN(names)]; /* NULL: not set */
     uint64_t interval_ns;           /* 0: no watchdog */
     uint64_t last_ns;
+    uint64_t extend_ns;      /* when the timeout is extended next */
     bool unreachable_logged; /* the last send failed, and this was logged */
 } manager;
 
@@ -130,6 +132,16 @@ void systemd_notify_alive(uint64_t now_ns)
         return;
     manager.last_ns = now_ns;
     send_message("WATCHDOG=1");
+}
+
+void systemd_notify_extend(uint64_t now_ns)
+{
+    char text[MESSAGE_SIZE];
+    if (now_ns < manager.extend_ns)
+        return;
+    manager.extend_ns = now_ns + EXTEND_EVERY_S * (uint64_t)NS_PER_S;
+    (void)snprintf(text, sizeof(text), "EXTEND_TIMEOUT_USEC=%d", EXTEND_S * 1000 * 1000);
+    send_message(text);
 }
 
 uint64_t systemd_notify_due_ns(void)

@@ -20,6 +20,10 @@ void systemd_notify_stopping(const char *status);
 /* Sends watchdog keep-alives at the rate that the manager requires. */
 void systemd_notify_alive(uint64_t now_ns);
 
+/* Keeps the manager's timeout for a start, reload or stop from expiring, while it is called at least
+ * every few seconds. */
+void systemd_notify_extend(uint64_t now_ns);
+
 /* Returns when systemd_notify_alive() must be called next; UINT64_MAX: never. */
 uint64_t systemd_notify_due_ns(void);
 
