@@ -21,6 +21,12 @@ test('the default memory request fits a low limit', async () => {
         assert.equal(JSON.parse(/resources: (\{.*)/.exec(await render(`resources.limits.memory=${limit}`))[1]).requests.memory, request, limit);
 });
 
+test('a load balancer keeps client addresses, unless Cluster is chosen', async () => {
+    const rows = { '': 'Local', 'service.externalTrafficPolicy=Cluster': 'Cluster', 'service.type=NodePort': undefined, 'ingress.enabled=false': undefined };
+    for (const [values, policy] of Object.entries(rows)) assert.equal(/externalTrafficPolicy: (\w+)/.exec(await render(values))?.[1], policy, values);
+    assert.match(await render('gateways.externalTrafficPolicy=Cluster'), /"external_traffic_policy": "Cluster"/);
+});
+
 test('a bad value is an error that names it', async () => {
     const rows = {
         'kind=StatefulSet': /kind.*Deployment.*DaemonSet/,

@@ -33,6 +33,7 @@ gatewayClass:
 gateways:
   services: gateway_namespace # or own_namespace
   serviceType: LoadBalancer
+  externalTrafficPolicy: "" # of a LoadBalancer: Local, or Cluster, which hides client addresses
   externalNames: false
 
 ingress:
@@ -46,7 +47,7 @@ ingress:
 service:
   type: LoadBalancer
   annotations: {}
-  externalTrafficPolicy: ""
+  externalTrafficPolicy: "" # Local for a LoadBalancer, otherwise Cluster
   loadBalancerClass: ""
   loadBalancerIP: ""
   loadBalancerSourceRanges: []

@@ -222,6 +222,8 @@ enum config_service_type {
     CONFIG_SERVICE_CLUSTER_IP,
 };
 
+enum config_traffic_policy { CONFIG_TRAFFIC_LOCAL, CONFIG_TRAFFIC_CLUSTER };
+
 /* The Kubernetes controller. Loading fills in api_server, namespace and module_namespaces, and adds
  * the ports to proxy.listener_ports. */
 struct config_kubernetes {
@@ -242,6 +244,7 @@ struct config_kubernetes {
     char *gateway_ports; /* "FIRST-LAST" */
     enum config_services services;
     enum config_service_type service_type;
+    enum config_traffic_policy external_traffic_policy;
     struct model_strings module_namespaces;    /* names or "*" */
     struct model_strings ingress_shared_hosts; /* "HOST=NAMESPACE,NAMESPACE" */
     bool external_names;
@@ -325,7 +328,8 @@ struct config {
         bool allow_encoded_backslash;
         bool guard_letter_case;
         bool guard_trailing_slash;
-        char *dns_server;    /* "": those of /etc/resolv.conf */
+        struct model_strings dns_domains; /* the names for dns_server; none: all */
+        char *dns_server;                 /* "": those of /etc/resolv.conf */
         bool upstream_http2; /* offer HTTP/2 to all HTTPS upstreams, regardless of the service */
         struct {
             int64_t requests; /* per period and client; 0: no limit */

@@ -596,6 +596,14 @@ static void check_acme(struct reader *d)
 }
 
 /* Rejects rate limit settings that would have no effect. */
+static void check_dns(struct reader *d)
+{
+    if (d->c->proxy.dns_domains.n > 0 && *d->c->proxy.dns_server == '\0') {
+        report_problem(d->r, "proxy.client_transport.dns_domains",
+                       "needs dns_server, which resolves these domains");
+    }
+}
+
 static void check_rate(struct reader *d)
 {
     const struct config *c = d->c;
@@ -667,6 +675,7 @@ void reader_read(json_t *tree, struct config *c, struct report *r)
     check_acme(&d);
     check_tls_port(&d, &c->proxy.tls, &c->proxy.hosts, "proxy.tls.port");
     check_tls_port(&d, &c->admin.tls, &c->admin.hosts, "admin.tls.port");
+    check_dns(&d);
     check_rate(&d);
     check_trusted_proxies(&d);
     warn_if_pool_is_no_cap(&d);

@@ -405,20 +405,21 @@ void acme_retry(struct acme *a, const struct model_ref *domain, acme_retry_fn do
 static void *create_job(const struct job_env *env)
 {
     const struct config *config = env->config;
-    const struct acme_options options = {.loop = env->loop,
-                                         .store = env->store,
-                                         .engine = env->engine,
-                                         .client = env->client,
-                                         .links = env->links,
-                                         .dns_resolvers = &config->acme.dns_resolvers,
-                                         .dns_server = config->proxy.dns_server,
-                                         .dns_timeout_ms = (uint64_t)config->limits.dns_timeout_ms,
-                                         .node_id = str_of(config->node_id),
-                                         .directory = str_of(config->acme.directory),
-                                         .email = str_of(config->acme.email),
-                                         .eab_kid = str_of(config->acme.eab_kid),
-                                         .eab_hmac_key = str_of(config->acme.eab_hmac_key),
-                                         .tls = config->proxy.tls.enabled};
+    const struct acme_options options = {
+        .loop = env->loop,
+        .store = env->store,
+        .engine = env->engine,
+        .client = env->client,
+        .links = env->links,
+        .dns_resolvers = &config->acme.dns_resolvers,
+        .dns_server = config->proxy.dns_domains.n == 0 ? config->proxy.dns_server : "",
+        .dns_timeout_ms = (uint64_t)config->limits.dns_timeout_ms,
+        .node_id = str_of(config->node_id),
+        .directory = str_of(config->acme.directory),
+        .email = str_of(config->acme.email),
+        .eab_kid = str_of(config->acme.eab_kid),
+        .eab_hmac_key = str_of(config->acme.eab_hmac_key),
+        .tls = config->proxy.tls.enabled};
     return getenv(ACME_OFF_VARIABLE) == NULL ? acme_create(&options) : NULL;
 }
 

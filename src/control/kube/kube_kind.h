@@ -34,6 +34,7 @@ struct kube_options {
     const json_t *pod_selector;     /* the pods' labels, for Services in own_namespace */
     bool services_in_own_namespace; /* instead of the Gateway's */
     const char *service_type;       /* "LoadBalancer", "NodePort" or "ClusterIP" */
+    bool keeps_client_addresses;    /* load balancers get externalTrafficPolicy: Local */
     bool has_http3;                 /* their HTTPS ports also get UDP */
     uint16_t first_port;            /* their target ports; within proxy.listener_ports */
     uint16_t last_port;

@@ -33,6 +33,9 @@ struct resolver_options {
     uint32_t names_max;      /* per tenant, including pending names; the total is twice this */
     const char *resolv_conf; /* overrides /etc/resolv.conf if not NULL; for tests */
     const char *servers; /* "address[:port],..."; overrides the servers in resolv_conf; borrowed */
+    /* If there are any, servers get only the names in these domains; borrowed. */
+    char *const *domains;
+    size_t domain_count;
     bool (*is_private)(const struct sockaddr *address); /* NULL: no address is */
 };
 

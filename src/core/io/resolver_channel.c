@@ -42,6 +42,7 @@ struct resolver_channel {
     struct loop *loop;
     struct resolver_options options;
     ares_channel ares;
+    ares_channel scoped; /* for the names in options.domains; NULL: there are none */
     struct ilist sockets;
     struct timeout timer;
     uint32_t pending; /* queries */
@@ -57,26 +58,33 @@ static void set_timer(struct resolver_channel *c)
         timeout_clear(&c->timer);
         return;
     }
-    const struct timeval *wait = ares_timeout(c->ares, &max_wait, &tv);
+    struct timeval *wait = ares_timeout(c->ares, &max_wait, &tv);
+    struct timeval scoped_tv;
+    if (c->scoped != NULL)
+        wait = ares_timeout(c->scoped, wait, &scoped_tv);
     const uint64_t ms = (uint64_t)wait->tv_sec * MS_PER_S + (uint64_t)wait->tv_usec / US_PER_MS;
     timeout_set(&c->timer, ms + 1);
 }
 
+/* A channel ignores the sockets of the other. */
+static void process(struct resolver_channel *c, ares_socket_t readable, ares_socket_t writable)
+{
+    ares_process_fd(c->ares, readable, writable);
+    if (c->scoped != NULL)
+        ares_process_fd(c->scoped, readable, writable);
+    set_timer(c);
+}
+
 static void on_timer(struct timeout *t)
 {
-    struct resolver_channel *c = container_of(t, struct resolver_channel, timer);
-    ares_process_fd(c->ares, ARES_SOCKET_BAD, ARES_SOCKET_BAD);
-    set_timer(c);
+    process(container_of(t, struct resolver_channel, timer), ARES_SOCKET_BAD, ARES_SOCKET_BAD);
 }
 
 static void on_poll(void *user, int events)
 {
     const struct ares_watch *w = user;
-    struct resolver_channel *c = w->channel;
-    const ares_socket_t fd = w->fd;
-    ares_process_fd(c->ares, (events & POLLER_READ) != 0 ? fd : ARES_SOCKET_BAD,
-                    (events & POLLER_WRITE) != 0 ? fd : ARES_SOCKET_BAD);
-    set_timer(c);
+    process(w->channel, (events & POLLER_READ) != 0 ? w->fd : ARES_SOCKET_BAD,
+            (events & POLLER_WRITE) != 0 ? w->fd : ARES_SOCKET_BAD);
 }
 
 static void on_socket_state(void *data, ares_socket_t fd, int readable, int writable)
@@ -106,12 +114,30 @@ static void on_socket_state(void *data, ares_socket_t fd, int readable, int writ
     poller_watch(w->poller, (readable ? POLLER_READ : 0) | (writable ? POLLER_WRITE : 0));
 }
 
+static struct str without_root(const char *name)
+{
+    const struct str s = str_of(name);
+    return s.len > 0 && s.p[s.len - 1] == '.' ? str_slice(s, 0, s.len - 1) : s;
+}
+
+static ares_channel channel_for(const struct resolver_channel *c, const char *text)
+{
+    const struct str name = without_root(text);
+    for (size_t i = 0; c->scoped != NULL && i < c->options.domain_count; i++) {
+        const struct str domain = without_root(c->options.domains[i]);
+        if (str_ends_nocase(name, domain) &&
+            (name.len == domain.len || name.p[name.len - domain.len - 1] == '.'))
+            return c->scoped;
+    }
+    return c->ares;
+}
+
 void resolver_channel_query_addresses(struct resolver_channel *c, const char *name,
                                       const struct ares_addrinfo_hints *hints,
                                       ares_addrinfo_callback callback, void *user)
 {
     c->pending++;
-    ares_getaddrinfo(c->ares, name, NULL, hints, callback, user);
+    ares_getaddrinfo(channel_for(c, name), name, NULL, hints, callback, user);
     set_timer(c);
 }
 
@@ -122,7 +148,7 @@ void resolver_channel_query_records(struct resolver_channel *c, const char *name
     c->pending++;
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations" /* c-ares 1.18 lacks the replacement */
-    ares_query(c->ares, name, CLASS_IN, type, callback, user);
+    ares_query(channel_for(c, name), name, CLASS_IN, type, callback, user);
 #pragma GCC diagnostic pop
     set_timer(c);
 }
@@ -174,26 +200,34 @@ static const char *resolv_conf_path(const struct resolver_channel *c)
     return c->options.resolv_conf != NULL ? c->options.resolv_conf : "/etc/resolv.conf";
 }
 
-static bool open_channel(struct resolver_channel *c, ares_channel *ret)
+static bool has_domains(const struct resolver_channel *c)
 {
+    return c->options.servers != NULL && c->options.domain_count > 0;
+}
+
+static bool open_channel(struct resolver_channel *c, bool is_scoped, ares_channel *ret)
+{
+    const char *servers = is_scoped || !has_domains(c) ? c->options.servers : NULL;
     const uint64_t timeout = c->options.timeout_ms;
     char *path = mem_strdup(resolv_conf_path(c));
     struct ares_options ares = {
         .timeout = (int)(timeout < INT32_MAX ? timeout : INT32_MAX),
         .tries = TRIES,
+        .ndots = 1,
         .sock_state_cb = on_socket_state,
         .sock_state_cb_data = c,
         .resolvconf_path = path,
     };
     int mask = ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES | ARES_OPT_SOCK_STATE_CB | ARES_OPT_RESOLVCONF;
+    if (is_scoped) /* its servers would refuse a name with a search domain */
+        mask |= ARES_OPT_DOMAINS | ARES_OPT_NDOTS;
 #ifdef ARES_OPT_QUERY_CACHE
     /* A qcache_max_ttl of 0 disables the library's cache, which keeps an empty answer for an hour. */
     mask |= ARES_OPT_QUERY_CACHE;
 #endif
     const bool ok = ares_init_options(ret, &ares, mask) == ARES_SUCCESS;
     free(path);
-    if (ok && c->options.servers != NULL &&
-        ares_set_servers_ports_csv(*ret, c->options.servers) != ARES_SUCCESS) {
+    if (ok && servers != NULL && ares_set_servers_ports_csv(*ret, servers) != ARES_SUCCESS) {
         ares_destroy(*ret);
         *ret = NULL;
         return false;
@@ -207,7 +241,7 @@ static void reopen_channel(struct resolver_channel *c)
     ares_channel old = c->ares;
     ares_channel new = NULL;
     const struct job_failures_subject subject = {.job = JOB_FAILURES_RESOLVER};
-    if (!open_channel(c, &new)) {
+    if (!open_channel(c, false, &new)) {
         log_warn("resolver", "cannot load %s; keeping the previous name servers",
                  resolv_conf_path(c));
         job_failures_set(&subject, JOB_FAILURES_NO_RETRY,
@@ -245,13 +279,17 @@ struct resolver_channel *resolver_channel_create(struct loop *loop,
     c->files_checked_ms = loop_now_ms(loop);
     (void)read_stamp(hosts_path(), &c->stamps[FILE_HOSTS]);
     (void)read_stamp(resolv_conf_path(c), &c->stamps[FILE_RESOLV_CONF]);
-    if (ares_library_init(ARES_LIB_INIT_ALL) != ARES_SUCCESS || !open_channel(c, &c->ares))
+    if (ares_library_init(ARES_LIB_INIT_ALL) != ARES_SUCCESS || !open_channel(c, false, &c->ares) ||
+        (has_domains(c) && !open_channel(c, true, &c->scoped)))
         abort();
     return c;
 }
 
 void resolver_channel_destroy(struct resolver_channel *c)
 {
+    if (c->scoped != NULL)
+        ares_destroy(c->scoped);
+    c->scoped = NULL;
     ares_destroy(c->ares);
     ares_library_cleanup();
     assert(ilist_empty(&c->sockets));

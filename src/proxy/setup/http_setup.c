@@ -153,6 +153,8 @@ struct resolver *http_setup_resolver(struct loop *loop, const struct config *c)
         .timeout_ms = (uint64_t)c->limits.dns_timeout_ms,
         .names_max = DNS_NAMES_MAX,
         .is_private = is_private,
+        .domains = c->proxy.dns_domains.v,
+        .domain_count = c->proxy.dns_domains.n,
         .servers = *c->proxy.dns_server != '\0' ? c->proxy.dns_server : NULL};
     return resolver_create(loop, &options);
 }

@@ -31,10 +31,11 @@ json_t *script_setup_config(const struct config *c)
 {
     json_t *all = config_to_json(c);
     const json_t *keys = json_object_get(all, "keys");
-    json_t *part = json_pack("{s:s, s:O, s:{s:{s:b, s:s}}}", "version", "v1", "limits",
-                             json_object_get(keys, "limits"), "proxy", "client_transport",
-                             "disable_private_ips", (int)c->proxy.disable_private_ips, "dns_server",
-                             c->proxy.dns_server);
+    json_t *part =
+        json_pack("{s:s, s:O, s:{s:{s:b, s:s, s:o}}}", "version", "v1", "limits",
+                  json_object_get(keys, "limits"), "proxy", "client_transport",
+                  "disable_private_ips", (int)c->proxy.disable_private_ips, "dns_server",
+                  c->proxy.dns_server, "dns_domains", model_strings_encode(&c->proxy.dns_domains));
     json_put_shared(part, "sandbox", json_object_get(keys, "sandbox"));
     json_decref(all);
     return part;

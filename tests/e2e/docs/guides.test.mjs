@@ -50,7 +50,7 @@ const STAND_INS = {
     async 'service-discovery.md'(t, ports) {
         const dns = new Dnsmasq();
         t.after(() => dns.remove());
-        await dns.start([srv('orders.service.consul', 'node.test', ports[8888])], { 'node.test': '127.0.0.1' });
+        await dns.start([srv('orders.service.consul', 'a.node.consul', ports[8888])], { 'a.node.consul': '127.0.0.1' });
         return { urls: { '127.0.0.1:8600': dns.address } };
     },
     async 'automatic-tls.md'(t, ports) {

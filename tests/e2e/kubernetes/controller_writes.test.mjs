@@ -128,6 +128,7 @@ test("a Gateway's Service gets a copy of the pods' EndpointSlice, and both go wi
     const service = cluster.serviceOf('second');
     assert.notEqual(port, await cluster.targetPort());
     assert.equal(service.spec.selector, undefined);
+    assert.equal(service.spec.externalTrafficPolicy, 'Local');
     const copy = await until('there is a copy', () => copyFor(service));
     assert.deepEqual(copy.ports, [{ name: service.spec.ports[0].name, port, protocol: 'TCP' }]);
     assert.equal(copy.metadata.ownerReferences[0].uid, api.get('Gateway', 'shop', 'second').metadata.uid);
@@ -189,5 +190,6 @@ test('with own_namespace, the Services are beside the pods and have a selector',
     await cluster.startPod({ kubernetes: { services: 'own_namespace', service_type: 'ClusterIP', pod_selector: 'app=dgate,release=a' } });
     const service = await until('the Service is there', () => cluster.serviceOf('main')?.metadata.namespace === 'dgate' && cluster.serviceOf('main'));
     assert.deepEqual([service.spec.type, service.spec.selector], ['ClusterIP', { app: 'dgate', release: 'a' }]);
+    assert.equal(service.spec.externalTrafficPolicy, undefined);
     await until('no copy is left', () => api.list('EndpointSlice').every((s) => !s.metadata.labels['endpointslice.kubernetes.io/managed-by']));
 });

@@ -98,6 +98,11 @@ test('a change of resolv.conf is noticed; a name server without answers for IPv6
             writeFileSync(conf, 'nameserver 127.0.0.2\n');
             await until('the other server is asked', async () => (await ask()) === '127.0.0.2');
         });
+        // With dns_domains, the first server is dns_server and the second that of resolv.conf.
+        const sites = { 'http://in': `http://up.service.Consul:${port}`, 'http://out': `http://up.notconsul:${port}` };
+        await withGateway({ workers: 1, sites, proxy: { client_transport: { dns_server: '127.0.0.1', dns_domains: ['consul'] } } }, async (gateway) => {
+            for (const [host, address] of [['in', '127.0.0.1'], ['out', '127.0.0.2']]) assert.equal((await gateway.proxy('/', { headers: { host } })).text, address);
+        }, { command: [...mount, SERVER] });
     } finally {
         servers.forEach((s) => s.close());
     }

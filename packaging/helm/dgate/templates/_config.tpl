@@ -54,6 +54,9 @@ kubernetes:
   controller_name: {{ .Values.controllerName | quote }}
   services: {{ .Values.gateways.services }}
   service_type: {{ .Values.gateways.serviceType }}
+  {{- with .Values.gateways.externalTrafficPolicy }}
+  external_traffic_policy: {{ . }}
+  {{- end }}
   external_names: {{ .Values.gateways.externalNames }}
   ingress_class: {{ ternary .Values.ingress.className "" .Values.ingress.enabled | quote }}
   ingress_http_port: 10080

@@ -21,8 +21,9 @@ spec:
   {{- if gt (len .Values.listenAddresses) 1 }}
   ipFamilyPolicy: PreferDualStack
   {{- end }}
-  {{- if and (ne $type "ClusterIP") $service.externalTrafficPolicy }}
-  externalTrafficPolicy: {{ $service.externalTrafficPolicy }}
+  {{- $policy := $service.externalTrafficPolicy | default (ternary "Local" "" (eq $type "LoadBalancer")) }}
+  {{- if and (ne $type "ClusterIP") $policy }}
+  externalTrafficPolicy: {{ $policy }}
   {{- end }}
   {{- range $key, $value := pick $service "loadBalancerClass" "loadBalancerIP" "loadBalancerSourceRanges" }}
   {{- if and (eq $type "LoadBalancer") $value }}

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/mem.h"
+#include "core/codec/destination.h"
 #include "core/codec/url.h"
 
 enum { TEXT_MAX = 64 };
@@ -68,6 +69,14 @@ enum err_code address_check_server(struct str text, struct err *e)
         (!lacks_port && url_split_authority(text, &host, &port) && parse_ip(host, bytes) != 0))
         return ERR_OK;
     return err_set(e, ERR_INVALID, "must be an IP address and a port, such as 10.0.0.1:53");
+}
+
+enum err_code address_check_domain(struct str text, struct err *e)
+{
+    unsigned char bytes[16];
+    if (destination_is_host(text) && parse_ip(text, bytes) == 0)
+        return ERR_OK;
+    return err_set(e, ERR_INVALID, "must be a domain without a wildcard, such as consul");
 }
 
 bool address_is_loopback(struct str host)

@@ -15,6 +15,9 @@ enum err_code address_check_cidr(struct str text, struct err *e);
 /* Accepts a server address with an optional port (10.0.0.1:53, [::1]:53), or "". */
 enum err_code address_check_server(struct str text, struct err *e);
 
+/* Accepts a DNS name. */
+enum err_code address_check_domain(struct str text, struct err *e);
+
 /* Returns true if a validated host is reachable only from this machine. */
 bool address_is_loopback(struct str host);
 

@@ -127,6 +127,12 @@ static const struct keys_word service_places[] = {
     {NULL, 0},
 };
 
+static const struct keys_word traffic_policies[] = {
+    {"Local", CONFIG_TRAFFIC_LOCAL},
+    {"Cluster", CONFIG_TRAFFIC_CLUSTER},
+    {NULL, 0},
+};
+
 static const struct keys_word service_types[] = {
     {"LoadBalancer", CONFIG_SERVICE_LOAD_BALANCER},
     {"NodePort", CONFIG_SERVICE_NODE_PORT},
@@ -352,6 +358,10 @@ const struct keys_key keys_all[] = {
     KEY("proxy.client_transport.dns_server", LIVE, KEYS_STRING, proxy.dns_server,
         .max = MODEL_NAME_MAX, .check = address_check_server,
         .doc = "DNS server to use instead of those in /etc/resolv.conf, such as 10.0.0.1:53"),
+    KEY("proxy.client_transport.dns_domains", LIVE, KEYS_STRINGS, proxy.dns_domains,
+        .max = MODEL_NAME_MAX, .check = address_check_domain,
+        .doc = "domains that dns_server resolves, such as consul; other names go to the servers in "
+               "/etc/resolv.conf; absent: all names"),
     {.path = "proxy.client_transport.dns_prefer_go",
      .reload = KEYS_LIVE,
      .type = KEYS_IGNORED,
@@ -698,6 +708,10 @@ const struct keys_key keys_all[] = {
                "selector"),
     KEY("kubernetes.service_type", LIVE, KEYS_WORD, kubernetes.service_type, .words = service_types,
         .guards = true, .doc = "type of those Services"),
+    KEY("kubernetes.external_traffic_policy", LIVE, KEYS_WORD, kubernetes.external_traffic_policy,
+        .words = traffic_policies, .guards = true,
+        .doc = "externalTrafficPolicy of those that are load balancers; Cluster hides the clients' "
+               "addresses"),
     KEY("kubernetes.module_namespaces", LIVE, KEYS_STRINGS, kubernetes.module_namespaces,
         .max = NODE_BYTES, .check = kubernetes_keys_check_namespace_rule, .guards = true,
         .doc = "namespaces that may have modules, or \"*\"; absent: kubernetes.namespace"),
@@ -880,10 +894,9 @@ const struct keys_key keys_all[] = {
     TIME(shutdown_grace_ms, LIVE, 10 * SECOND, 0, HOUR,
          "graceful shutdown timeout for requests in flight"),
     KEY("limits.replace_grace_ms", LIVE, KEYS_MS, limits.replace_grace_ms,
-        .alias = "limits.drain_timeout_ms", .default_int = 30 * SECOND, .max = 24 * HOUR,
-        .guards = true,
-        .doc = "drain timeout for the connections of a worker that a reload or upgrade "
-               "replaces"),
+        .alias = "limits.drain_timeout_ms", .default_int = HOUR, .max = 24 * HOUR, .guards = true,
+        .doc = "drain timeout for the requests of a worker that a reload or upgrade replaces; "
+               "unless it is set, tunnels and event streams get 30 s"),
     TIME(confirm_timeout_ms, LIVE, 250, 10, MINUTE,
          "timeout for a worker to confirm a change, after which it stops accepting "
          "connections; a running worker gets 1 s more per 5,000 changed resources"),

@@ -328,6 +328,7 @@ static struct kube_options options_of(const struct kube_controller *c)
         .pod_selector = hold(c, kubernetes_keys_pod_selector(k)),
         .services_in_own_namespace = k->services == CONFIG_SERVICES_OWN_NAMESPACE,
         .service_type = types[k->service_type],
+        .keeps_client_addresses = k->external_traffic_policy == CONFIG_TRAFFIC_LOCAL,
         .first_port = ports.first,
         .last_port = ports.last,
         .allows_external_names = k->external_names,

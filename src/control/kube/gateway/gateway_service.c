@@ -202,6 +202,9 @@ static json_t *spec_of(struct kube_run *t, struct kube_key key, const json_t *ga
             json_object_get(json_path_get(plan, "https"), kube_run_format(t, "%d", number)) != NULL)
             add_port(spec, kube_run_format(t, "udp-%d", number), "UDP", number, target);
     }
+    /* Cluster is the default. Without the field, a user may still patch one Service. */
+    if (options->keeps_client_addresses && json_path_is(spec, "type", "LoadBalancer"))
+        json_put_string(spec, "externalTrafficPolicy", "Local");
     if (strcmp(kube_run_key(t).ns, options->own_namespace) == 0)
         json_put_shared(spec, "selector", options->pod_selector);
     json_each (address, json_path_get(gateway, "spec.addresses")) {
