@@ -31,11 +31,10 @@ enum {
 
 /* Per-process state (scoreboard pages, counter columns, links) has several slots per worker: one
  * for the process that serves, the others for its replacement and for draining processes. A server
- * that an earlier release started has no extra slots, since its shared memory lacks them. */
-enum { LAUNCH_SLOTS_PER_WORKER = 2, LAUNCH_EXTRA_SLOTS = 2 };
+ * keeps the number that it started with, since that is the layout of its shared memory. */
+enum { LAUNCH_SLOTS_PER_WORKER = 2, LAUNCH_DRAINING_MAX = 16, LAUNCH_SLOTS_MAX = 1024 };
 
 enum { LAUNCH_WORKERS_MAX = 256, LAUNCH_TOKEN_SIZE = 33, LAUNCH_ADDRESS_MAX = 108 };
-enum { LAUNCH_SLOTS_MAX = LAUNCH_WORKERS_MAX * (LAUNCH_SLOTS_PER_WORKER + LAUNCH_EXTRA_SLOTS) };
 
 /* Exit statuses of a control process that has logged why it cannot start: it cannot open the state
  * (possibly a transient disk fault), or it rejects the configuration. Both abort server startup; a
@@ -91,6 +90,13 @@ void launch_finish(struct launch *l);
 /* Initializes a child: ties its lifetime to the parent, ignores operator signals and sets up
  * logging, without its thread. name is borrowed for the life of the process. */
 void launch_init_child(const struct launch *l, pid_t parent, const char *name);
+
+/* Returns launch.extra_slots for a new server. */
+static inline uint32_t launch_extra_slots(uint32_t workers)
+{
+    const uint32_t fit = LAUNCH_SLOTS_MAX / workers;
+    return (fit <= LAUNCH_DRAINING_MAX ? fit : LAUNCH_DRAINING_MAX + 1) - LAUNCH_SLOTS_PER_WORKER;
+}
 
 /* Returns the number of worker slots. */
 static inline uint32_t launch_slots(const struct launch *l)

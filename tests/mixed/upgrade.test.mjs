@@ -4,7 +4,8 @@ import test from 'node:test';
 import { TIMEOUT_MS, settled, withServers } from '../e2e/lib/cluster.mjs';
 import { until, withUpstream } from '../e2e/lib/gateway.mjs';
 import { Load } from '../e2e/lib/load.mjs';
-import { LAST_RELEASE, startReleased, upgrade } from './released.mjs';
+import { withLongRequests } from '../e2e/lib/transfers.mjs';
+import { LAST_RELEASE, beginUpgrade, startReleased, upgrade } from './released.mjs';
 
 const echo = (req, res) => res.end(`${req.headers['x-policy']} ${req.headers['x-module']}`);
 
@@ -48,4 +49,16 @@ test('a cluster upgrades node by node without losing a request', () => withServe
     for (const name of ['a', 'b', 'c']) nodes.push(await startReleased(LAST_RELEASE, (options) => servers.node(name, nodes[0], {}, options)));
     await settled(nodes);
     await upgradeUnderLoad(nodes, url);
+})));
+
+test('requests in the workers of the last release outlast the time of tunnels', () => withServers((servers) => withLongRequests(async (url, open) => {
+    const node = await startReleased(LAST_RELEASE, (options) => servers.start({ workers: 1, sites: { 'http://x': url } }, options));
+    const requests = [];
+    for (const kind of ['download', 'upload', 'model']) requests.push(await open(node, kind));
+    await beginUpgrade(node);
+    const beat = setInterval(() => requests.forEach((request) => request.advance()), 1000);
+    await until('the log says what waits', () => /still drains.*fields of the new version wait/.test(node.log), 120000).finally(() => clearInterval(beat));
+    await Promise.all(requests.map((request) => request.finish()));
+    await until('one worker is left', () => node.children('worker').length === 1, TIMEOUT_MS);
+    assert.doesNotMatch(node.log, /ended with/);
 })));

@@ -36,6 +36,7 @@ void node_counts_attach(struct node_counts *c, void *memory, uint32_t slots, uin
     c->stride = stride_of(workers);
     c->mask = slots - 1;
     c->workers = workers;
+    c->workers_used = NULL;
 }
 
 static struct slot *slot_at(const struct node_counts *c, uint32_t i)
@@ -46,7 +47,8 @@ static struct slot *slot_at(const struct node_counts *c, uint32_t i)
 static uint32_t sum_of(const struct node_counts *c, const struct slot *s)
 {
     uint32_t sum = 0;
-    for (uint32_t i = 0; i < c->workers; i++)
+    const uint32_t used = node_slots_workers_used(c->workers_used, c->workers);
+    for (uint32_t i = 0; i < used; i++)
         sum += atomic_load(&s->column[i]);
     return sum;
 }

@@ -12,6 +12,7 @@ struct node_counts {
     size_t stride;
     uint32_t mask;
     uint32_t workers;
+    const uint32_t *workers_used; /* see node_slots_workers_used() */
 };
 
 /* Slot value for "no slot available". */

@@ -51,7 +51,11 @@ struct header {
     uint64_t cache_bytes;
     uint64_t http_cache_bytes;
     struct hash_key key;
+    uint32_t workers_used; /* see node_slots_workers_used() */
 };
+
+static_assert(sizeof(struct header) <= (size_t)2 * CACHE_LINE,
+              "a larger header needs a new layout");
 
 static const char magic[8] = "DGNODE";
 
@@ -166,6 +170,7 @@ static struct node_segment *attach(void *memory, const struct header *h, bool ma
     node_traces_attach(&s->traces, p + l.traces);
     node_series_attach(&s->series, p + l.series, h->series, h->workers);
     node_series_attach_pending(&s->series, p + l.pending);
+    s->counts.workers_used = s->series.workers_used = &s->header->workers_used;
     node_metrics_attach(&s->metrics, p + l.metrics, h->custom_series, make);
     node_quotas_attach(&s->quotas, p + l.quotas, h->quotas, make);
     node_endpoints_attach(&s->endpoints, p + l.endpoints, h->endpoints);
@@ -201,6 +206,7 @@ enum err_code node_segment_create(const struct node_segment_options *options, in
         .quotas = options->quotas,
         .endpoints = options->endpoints,
         .key = hash_make_key(),
+        .workers_used = options->workers_used,
     };
     memcpy(h.magic, magic, sizeof(magic));
     size_t size = layout_of(&h).size;
@@ -238,6 +244,12 @@ enum err_code node_segment_map(int fd, struct node_segment **ret, struct err *e)
         return ERR_IO;
     *ret = attach(memory, &h, false);
     return ERR_OK;
+}
+
+void node_segment_use_worker(struct node_segment *s, uint32_t worker)
+{
+    if (worker >= node_slots_workers_used(&s->header->workers_used, s->counts.workers))
+        __atomic_store_n(&s->header->workers_used, worker + 1, __ATOMIC_SEQ_CST);
 }
 
 void node_segment_unmap(struct node_segment *s)

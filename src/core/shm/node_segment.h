@@ -31,6 +31,7 @@ struct node_canaries;
 
 struct node_segment_options {
     uint32_t workers;
+    uint32_t workers_used; /* at first; 0: all. See node_segment_use_worker() */
     uint32_t rate_buckets; /* rounded up to a power of two, like counts, upstreams and breakers */
     uint32_t counts;
     uint32_t upstreams;
@@ -54,6 +55,9 @@ enum err_code node_segment_map(int fd, struct node_segment **ret, struct err *e)
 
 /* s may be NULL. */
 void node_segment_unmap(struct node_segment *s);
+
+/* Includes a worker slot in the sums over all workers. Call it before a process gets the slot. */
+void node_segment_use_worker(struct node_segment *s, uint32_t worker);
 
 /* Returns the table key of a tuple, the same in all processes that share the segment. kind
  * separates different uses of the same parts. */

@@ -226,7 +226,8 @@ static void on_collected(void *user, uint32_t slot, uint32_t field, uint64_t amo
 
 void node_series_collect(struct node_series *s)
 {
-    for (uint32_t i = 0; s->pending != NULL && i < s->workers; i++)
+    const uint32_t used = node_slots_workers_used(s->workers_used, s->workers);
+    for (uint32_t i = 0; s->pending != NULL && i < used; i++)
         node_pending_collect(&s->pending[i], on_collected, s);
 }
 
@@ -324,7 +325,8 @@ struct node_series_recent node_series_read_recent(const struct node_series *s, u
 static uint64_t active_in(const struct node_series *s, uint32_t slot)
 {
     uint64_t n = 0;
-    for (uint32_t i = 0; i < s->workers; i++)
+    const uint32_t used = node_slots_workers_used(s->workers_used, s->workers);
+    for (uint32_t i = 0; i < used; i++)
         n += __atomic_load_n(&s->active[s->row * i + slot], __ATOMIC_RELAXED);
     return n;
 }

@@ -66,6 +66,7 @@ struct node_series {
     struct node_pending *own;     /* NULL: this process adds to the slots */
     uint32_t capacity;
     uint32_t workers;
+    const uint32_t *workers_used; /* see node_slots_workers_used() */
 };
 
 /* capacity is the number of series besides the fixed ones. 0 disables counting

@@ -36,4 +36,12 @@ int node_slots_victim(const struct node_slots_set *set, uint64_t key);
 int node_slots_victim_shared(const void *first_key, const void *first_rank, size_t slot_size,
                              uint64_t key);
 
+/* Returns how many worker slots a sum must read. Most are reserved for draining workers, and never
+ * used. mark is in shared memory; NULL or 0: all slots. */
+static inline uint32_t node_slots_workers_used(const uint32_t *mark, uint32_t workers)
+{
+    const uint32_t used = mark != NULL ? __atomic_load_n(mark, __ATOMIC_SEQ_CST) : 0;
+    return used != 0 && used < workers ? used : workers;
+}
+
 #endif

@@ -38,11 +38,6 @@ void quic_server_stop(struct quic_server *s)
     assert(s == NULL);
 }
 
-void quic_server_abort(struct quic_server *s)
-{
-    assert(s == NULL);
-}
-
 void quic_server_destroy(struct quic_server *s)
 {
     assert(s == NULL);

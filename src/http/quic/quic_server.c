@@ -75,14 +75,6 @@ void quic_server_stop(struct quic_server *s)
         s->shared.is_stopped = true;
 }
 
-void quic_server_abort(struct quic_server *s)
-{
-    if (s == NULL)
-        return;
-    ilist_for_each (n, &s->endpoints)
-        quic_endpoint_close(endpoint_of(n));
-}
-
 void quic_server_destroy(struct quic_server *s)
 {
     if (s == NULL)

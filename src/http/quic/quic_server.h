@@ -56,10 +56,6 @@ void quic_server_close_endpoint(struct quic_endpoint *e);
  * rejected if there is none. s may be NULL. */
 void quic_server_stop(struct quic_server *s);
 
-/* Tells all clients that their connections are closed, because the process is about to exit. No
- * event fires. s may be NULL. */
-void quic_server_abort(struct quic_server *s);
-
 /* Closes all endpoints and frees s, which may be NULL. Open exchanges get on_reset (SHUTDOWN) and
  * on_done synchronously. */
 void quic_server_destroy(struct quic_server *s);

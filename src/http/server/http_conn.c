@@ -540,6 +540,16 @@ void http_conn_kill(struct http_conn *c)
     release(c);
 }
 
+void http_conn_cut(struct http_conn *c)
+{
+    assert(!c->running);
+    const struct http_server_stats before = *c->shared->stats;
+    c->protocol->kill(c);
+    http_conn_close(c, c->shared->stats->exchanges != before.exchanges ||
+                           http_wire_pending(&c->wire) > 0);
+    release(c);
+}
+
 void http_conn_free_spares(struct http_server_shared *shared)
 {
     struct ilist_node *n = NULL;

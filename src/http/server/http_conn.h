@@ -142,6 +142,10 @@ void http_conn_drain(struct http_conn *c);
  * synchronously. */
 void http_conn_kill(struct http_conn *c);
 
+/* The same, but resets the socket only if a response is incomplete. The kernel still sends a
+ * complete one. */
+void http_conn_cut(struct http_conn *c);
+
 /* Frees the free list. */
 void http_conn_free_spares(struct http_server_shared *shared);
 

@@ -165,6 +165,12 @@ void http_server_drain(struct http_server *s, void (*done)(void *user), void *us
         s->transport->drain(s->transport, 0);
 }
 
+void http_server_abort(struct http_server *s)
+{
+    while (!ilist_empty(&s->shared.connections))
+        http_conn_cut(http_conn_of(s->shared.connections.head.next));
+}
+
 void http_server_destroy(struct http_server *s)
 {
     if (s == NULL)

@@ -136,6 +136,10 @@ void http_server_drain(struct http_server *s, void (*done)(void *user), void *us
  * until http_server_drain(). done is as for that function. */
 void http_server_retire(struct http_server *s, void (*done)(void *user), void *user);
 
+/* Closes every TCP connection now. Open exchanges get on_reset (SHUTDOWN) and on_done
+ * synchronously. */
+void http_server_abort(struct http_server *s);
+
 /* Closes every connection now and frees s, which may be NULL. Open exchanges get on_reset
  * (SHUTDOWN) and on_done synchronously. */
 void http_server_destroy(struct http_server *s);

@@ -7,6 +7,7 @@
 #include "core/base/vec.h"
 #include "core/codec/http/trusted_proxies.h"
 #include "core/codec/ip_address.h"
+#include "core/io/loop.h"
 #include "core/shm/proxy_stats.h"
 #include "proxy/policy_api/policy_type.h"
 #include "proxy/request/caller_lease.h"
@@ -63,6 +64,9 @@ struct proxy {
     struct trusted_proxies trusted;     /* from options.trusted_proxies */
     struct proxy_access access;
     struct proxy_timers timers;
+    struct ilist streams;            /* the requests that proxy_end_streams() ends */
+    struct loop_task end_streams;    /* does that */
+    bool ends_streams;               /* it has been called */
     struct ilist subrequests;        /* of ctx.fetchRoute() (module_subrequest.c) */
     struct ilist subrequest_parents; /* the requests that may make them */
     /* proxy_events_create_request(), for the layers below it */

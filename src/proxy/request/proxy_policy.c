@@ -4,6 +4,7 @@
 
 #include "core/codec/url.h"
 #include "core/io/memory_file.h"
+#include "http/client_base/client_stream.h"
 #include "proxy/catalog/catalog_lookup.h"
 #include "proxy/catalog/catalog_route.h"
 #include "proxy/policy_api/policy_caller.h"
@@ -308,8 +309,23 @@ static bool start_filters(struct proxy_request *r, struct http_head *head)
     return true;
 }
 
+/* Tunnels and the event streams of GET requests have no end, and their clients reconnect. */
+static void track_stream(struct proxy_request *r, const struct http_head *head)
+{
+    struct proxy *p = r->proxy;
+    const bool reconnects = head->status == 101 || (str_eq(r->down->request->method, STR("GET")) &&
+                                                    client_stream_is_events(head));
+    if (!reconnects || r->subrequest != NULL || r->is_inner || ilist_linked(&r->stream_node))
+        return;
+    ilist_push(&p->streams, &r->stream_node);
+    if (p->ends_streams)
+        loop_schedule(p->loop, &p->end_streams);
+}
+
 bool proxy_policy_send_head(struct proxy_request *r, struct http_head *head)
 {
+    if (head->content_length == HTTP_LENGTH_UNKNOWN || head->status == 101)
+        track_stream(r, head);
     if (head->content_length == HTTP_LENGTH_UNKNOWN) /* or'ed with 1, because 0 means none */
         r->times.stream_ns = (proxy_request_now(r) - r->times.begin_ns) | 1;
     if (r->policy != NULL && !r->is_continuation && !start_filters(r, head))

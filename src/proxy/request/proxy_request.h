@@ -367,8 +367,9 @@ struct proxy_request {
     struct proxy_limit_state *limits; /* in the arena; NULL: none */
     uint64_t began_ms;
     struct proxy_timer *timer;
-    struct proxy_timer *deadline; /* for totalTimeout or grpc-timeout; NULL: no deadline */
-    struct loop_task wake;        /* runs the current step from the event loop */
+    struct proxy_timer *deadline;  /* for totalTimeout or grpc-timeout; NULL: no deadline */
+    struct ilist_node stream_node; /* in proxy.streams, or in no list */
+    struct loop_task wake;         /* runs the current step from the event loop */
 
     struct str id;
     char generated_id[REQUEST_ID_SIZE];

@@ -33,7 +33,7 @@ export function withTransfers(fn) {
         upstream.on('upgrade', echoUpgrade);
         return fn(url, async (gateway) => {
             const tunnel = await openTunnel(gateway.proxyPort);
-            const [response] = await once(http.get(`${gateway.proxyUrl}/download`, { agent: false, headers: { host: 'x' } }), 'response');
+            const [response] = await once(http.get(`${gateway.proxyUrl}/download`, { agent: false, headers: { host: 'x' } }).on('error', () => {}), 'response');
             const body = response.toArray().then((chunks) => chunks.join(''), (error) => error.message);
             const source = download;
             let sent = 'first ';

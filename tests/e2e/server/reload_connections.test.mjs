@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import test from 'node:test';
 import { until, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { accessLine } from '../lib/tcp_routes.mjs';
+import { withLongRequests } from '../lib/transfers.mjs';
 import { echoUpgrade, echoes, openTunnel } from '../lib/tunnel.mjs';
 
 const workers = (gateway) => gateway.children('worker').map((c) => c.pid).sort();
@@ -47,26 +49,40 @@ test('the workers that stay follow the hosts that are redirected to HTTPS', () =
     assert.deepEqual(workers(gateway), before);
 }));
 
-test('draining workers delay neither a reload nor an upgrade', () => withEcho({ workers: 1, limits: { drain_timeout_ms: '1h' } }, async (gateway) => {
-    const tunnels = [];
-    for (const [name, done] of [['SIGHUP', /reloaded: control and/], ['SIGHUP', /reloaded: control and/], ['SIGUSR2', /upgraded from/]]) {
-        tunnels.push(await openTunnel(gateway.proxyPort));
-        gateway.config.tags = [`round-${tunnels.length}`];
-        await signal(gateway, name, done);
-    }
-    assert.equal(workers(gateway).length, 4);
-    await gateway.put('route', route('new', '/new'));
-    assert.equal((await gateway.proxy('/new')).text, 'ok');
-    for (const tunnel of tunnels) await echoes(tunnel, 'still here');
+const withLog = (url, fn) => withGateway({ workers: 1, proxy: { access_log: 'json' }, sites: { 'http://x': url } }, fn);
 
-    // All slots are taken, and the oldest worker has not had its 30 s: the reload waits for a free one.
-    gateway.config.tags = ['last'];
-    const at = gateway.log.length;
-    await signal(gateway, 'SIGHUP', /reloading the configuration/);
-    tunnels.shift().close();
-    await gateway.logged(/reloaded: control and/, at);
-    for (const tunnel of tunnels) await echoes(tunnel, 'and here');
-    for (const tunnel of tunnels) tunnel.close();
+test('ten reloads and an upgrade cut no request, and end only tunnels and event streams', () => withLongRequests((url, open) => withLog(url, async (gateway) => {
+    const tunnel = await openTunnel(gateway.proxyPort, '/tunnel');
+    const events = await open(gateway, 'events');
+    const requests = [];
+    for (let round = 0; round <= 10; round++) {
+        for (const kind of ['download', 'upload', 'model']) requests.push(await open(gateway, kind));
+        gateway.config.tags = [`round-${round}`];
+        await (round < 10 ? signal(gateway, 'SIGHUP', /reloaded: control and/) : signal(gateway, 'SIGUSR2', /upgraded from/));
+        for (const request of [events, ...requests]) request.advance();
+    }
+    assert.equal(workers(gateway).length, 12);
+
+    const beat = setInterval(() => [events, ...requests].forEach((request) => request.advance()), 1000);
+    await tunnel.end(120000).finally(() => clearInterval(beat));
+    assert.equal(await events.result, 'aborted');
+    for (const target of ['/tunnel', events.path]) await accessLine(gateway, { target, error: 'shutting down' });
+    assert.match(gateway.log, /worker-0 \(process \d+\) still drains, for at most 35\d\d s more/);
+    await Promise.all(requests.map((request) => request.finish()));
     await until('one worker is left', () => workers(gateway).length === 1);
-    assert.doesNotMatch(gateway.log, /ended with|cannot adopt|invalid handshake/);
-}));
+    assert.doesNotMatch(gateway.log, /ended with|cannot adopt|invalid handshake|closing its remaining/);
+})));
+
+test('a timeout in the file also ends earlier drains, and each aborted request is logged', () => withLongRequests((url, open) => withLog(url, async (gateway) => {
+    const requests = [];
+    for (const change of [{ tags: ['a'] }, { limits: { drain_timeout_ms: 100 } }]) {
+        for (const kind of ['download', 'upload', 'model']) requests.push(await open(gateway, kind));
+        Object.assign(gateway.config, change);
+        await signal(gateway, 'SIGHUP', /reloaded: control and/);
+    }
+    for (const { path, result } of requests) {
+        assert.notEqual(await result, 'complete');
+        await accessLine(gateway, { target: path, error: 'shutting down' });
+    }
+    await until('one worker is left', () => workers(gateway).length === 1);
+})));

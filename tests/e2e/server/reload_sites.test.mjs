@@ -125,7 +125,7 @@ test('after a new folder, the old worker keeps its connections and follows revoc
     await until('the old workers have exited', () => pids(gateway, 'worker').length === 1);
 }));
 
-test('a new encryption key shortens the drain, and so does a timeout in the file', () => withSite({}, async (gateway, url, transfers) => {
+test('a timeout in the file ends the drain after a folder change, for which a new encryption key waits', () => withSite({}, async (gateway, url, transfers) => {
     const first = await transfers(gateway);
     await reloadSites(gateway, { 'http://a': folder(gateway.dir, 'a') });
     gateway.config.limits.drain_timeout_ms = 100;

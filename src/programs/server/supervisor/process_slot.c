@@ -68,6 +68,30 @@ static void on_drain_timeout(struct timeout *t)
         abort_draining(p, p->drain_ms, "");
 }
 
+/* Returns the end of a sentence that names what waits for the draining process. */
+static const char *waiting_for(const struct process_slot_process *p)
+{
+    const struct process_slot_shared *s = p->owner->shared;
+    if (p->is_adopted && atomic_load(&s->scoreboard->worker_format) != 0)
+        return "; resources with fields of the new version wait for it";
+    return !p->is_adopted && p->keys != s->keys ? "; a new encryption key waits for it" : "";
+}
+
+static void on_streams_timeout(struct timeout *t)
+{
+    const struct process_slot_process *p = container_of(t, struct process_slot_process, streams);
+    const struct process_slot *k = p->owner;
+    const uint64_t drained_ms = loop_now_ms(k->shared->loop) - p->replaced_ms;
+    if (p->is_aborting || drained_ms >= p->drain_ms)
+        return;
+    log_info(
+        "server",
+        "%s (process %d) still drains, for at most %" PRIu64 " s more (limits.drain_timeout_ms)%s",
+        k->name, (int)child_pid(p->child), (p->drain_ms - drained_ms) / MS_PER_S, waiting_for(p));
+    if (k->shared->ends_streams && !p->is_released)
+        child_signal(p->child, WORKER_SIGNAL_END_STREAMS);
+}
+
 struct process_slot_process *process_slot_each(const struct process_slot *k,
                                                const struct process_slot_process *p)
 {
@@ -234,6 +258,7 @@ static bool end_draining(struct process_slot_process *p)
         return false;
     *link = p->older;
     timeout_finish(&p->grace);
+    timeout_finish(&p->streams);
     return true;
 }
 
@@ -308,7 +333,9 @@ static struct process_slot_process *spawn(struct process_slot *k)
     struct process_slot_shared *s = k->shared;
     struct process_slot_process *p = mem_alloc(sizeof(*p));
     *p = (struct process_slot_process){
-        .owner = k, .slot = unused_slot(k), .generation = s->generation};
+        .owner = k, .slot = unused_slot(k), .generation = s->generation, .keys = s->keys};
+    if (k->role == LAUNCH_WORKER && s->node != NULL)
+        node_segment_use_worker(s->node, p->slot);
     const struct launch_child identity = {.role = k->role, .index = k->index, .slot = p->slot};
     char role[LAUNCH_ROLE_SIZE];
     const char *args[4];
@@ -375,22 +402,43 @@ static void start_draining(struct process_slot *k, struct process_slot_process *
     k->old = p;
     p->replaced_ms = loop_now_ms(k->shared->loop);
     timeout_init(&p->grace, k->shared->loop, on_drain_timeout);
-    p->drains_long = k->shared->drains_long && process_slot_serves(p);
-    p->drain_ms = p->drains_long ? PROCESS_SLOT_LONG_DRAIN_MS : drain_ms(k);
+    timeout_init(&p->streams, k->shared->loop, on_streams_timeout);
+    p->keeps_streams = k->shared->keeps_streams && process_slot_serves(p);
+    p->drain_ms = drain_ms(k);
     timeout_set(&p->grace, p->drain_ms);
+    if (k->role == LAUNCH_WORKER && !p->keeps_streams)
+        timeout_set(&p->streams, PROCESS_SLOT_DRAIN_MIN_MS);
 }
 
-void process_slot_shorten_drains(struct process_slot *k)
+void process_slot_end_kept_streams(struct process_slot *k)
 {
     for (struct process_slot_process *p = k->old; p != NULL; p = p->older) {
-        const uint64_t total_ms = loop_now_ms(k->shared->loop) - p->replaced_ms + drain_ms(k);
-        if (p->drains_long && !p->is_aborting && total_ms < p->drain_ms) {
-            p->drain_ms = total_ms;
-            timeout_set(&p->grace, drain_ms(k));
-            child_signal(p->child, LAUNCH_SIGNAL_RETIRE);
-        }
-        p->drains_long = false;
+        if (!p->keeps_streams)
+            continue;
+        p->keeps_streams = false;
+        timeout_set(&p->streams, PROCESS_SLOT_DRAIN_MIN_MS);
+        child_signal(p->child, LAUNCH_SIGNAL_RETIRE);
     }
+}
+
+void process_slot_update_drains(struct process_slot *k)
+{
+    for (struct process_slot_process *p = k->old; p != NULL; p = p->older) {
+        if (p->is_aborting || p->drain_ms == drain_ms(k))
+            continue;
+        const uint64_t drained_ms = loop_now_ms(k->shared->loop) - p->replaced_ms;
+        p->drain_ms = drain_ms(k) > drained_ms ? drain_ms(k) : drained_ms;
+        timeout_set(&p->grace, p->drain_ms - drained_ms);
+    }
+}
+
+bool process_slot_drains_other_keys(const struct process_slot *k)
+{
+    for (const struct process_slot_process *p = k->old; p != NULL; p = p->older) {
+        if (p->keys != k->shared->keys)
+            return true;
+    }
+    return false;
 }
 
 enum reload_channel_reply process_slot_reload(struct process_slot *k)
@@ -429,7 +477,7 @@ enum err_code process_slot_adopt(struct process_slot *k, const struct process_sl
     k->shared->adopted_workers += k->role == LAUNCH_WORKER;
     if (drains) {
         start_draining(k, copy);
-        child_signal(copy->child, LAUNCH_SIGNAL_RETIRE); /* it may have been draining long */
+        child_signal(copy->child, LAUNCH_SIGNAL_RETIRE); /* it may have kept its streams */
     } else {
         k->now = copy;
     }
@@ -441,7 +489,7 @@ static void retire(struct process_slot *k)
     struct process_slot_process *p = k->now;
     k->now = NULL;
     start_draining(k, p);
-    child_signal(p->child, p->drains_long ? WORKER_SIGNAL_LONG_DRAIN : LAUNCH_SIGNAL_RETIRE);
+    child_signal(p->child, p->keeps_streams ? WORKER_SIGNAL_KEEP_STREAMS : LAUNCH_SIGNAL_RETIRE);
 }
 
 void process_slot_replace(struct process_slot *k)

@@ -32,6 +32,8 @@ struct process_slot_process {
     uint32_t generation;  /* of the launch settings that it received */
     bool foreign_page;    /* its page is in an older version's scoreboard */
     bool is_adopted;      /* the program before an upgrade started it */
+    bool is_released;     /* UNTIL 0.4: a worker of 0.3.0, which WORKER_SIGNAL_END_STREAMS kills */
+    uint32_t keys;        /* server_keys_fingerprint() of its settings; 0: unknown */
     uint64_t late_cpu_ns; /* CPU time when its heartbeat became late; 0: not late */
     uint64_t late_ns;     /* when that was */
     bool hung;            /* killed because it hung */
@@ -42,10 +44,11 @@ struct process_slot_process {
     /* The rest is for a draining process. */
     struct process_slot_process *older; /* the next one that drains; may be NULL */
     struct timeout grace;               /* its drain timeout */
+    struct timeout streams;             /* ends its tunnels and event streams */
     uint64_t replaced_ms;
-    uint64_t drain_ms; /* counted from then */
-    bool drains_long;  /* it has PROCESS_SLOT_LONG_DRAIN_MS */
-    bool is_aborting;  /* it got WORKER_SIGNAL_ABORT */
+    uint64_t drain_ms;  /* counted from then */
+    bool keeps_streams; /* its replacement differs only in the folders of its sandbox */
+    bool is_aborting;   /* it got WORKER_SIGNAL_ABORT */
 };
 
 /* State shared by all process slots; the supervisor owns it. */
@@ -55,6 +58,7 @@ struct process_slot_shared {
     struct scoreboard *scoreboard;
     uint32_t workers;
     uint32_t generation;      /* of the current launch settings */
+    uint32_t keys;            /* their server_keys_fingerprint() */
     uint32_t adopted_workers; /* those that still run */
     uint64_t hang_cpu_ms;
     struct node_breakers *breakers; /* trip for routes whose modules hang workers */
@@ -63,7 +67,8 @@ struct process_slot_shared {
     uint64_t kills_window_ms;
     uint64_t backoff_ms; /* first pause of a tripped breaker */
     uint64_t drain_ms;   /* drain timeout of a replaced worker */
-    bool drains_long;    /* workers that are replaced now get PROCESS_SLOT_LONG_DRAIN_MS instead */
+    bool ends_streams;   /* tunnels and event streams get only PROCESS_SLOT_DRAIN_MIN_MS of it */
+    bool keeps_streams;  /* for the workers that are replaced now */
     bool stopping;       /* start no more processes */
     /* Called when an exit leaves the slot empty. Returns true to restart the process, or false if
      * the owner handles it. */
@@ -89,11 +94,9 @@ struct process_slot {
     uint64_t backoff_ms;
 };
 
-/* A draining worker is not closed for the sake of a replacement before it had this long. */
+/* The time for tunnels and event streams, whose clients reconnect. No worker is closed for the sake
+ * of a replacement before it had this long. */
 enum { PROCESS_SLOT_DRAIN_MIN_MS = 30000 };
-
-/* For a worker whose replacement differs only in the folders of its sandbox. */
-enum { PROCESS_SLOT_LONG_DRAIN_MS = 3600 * 1000 };
 
 void process_slot_init(struct process_slot *k, struct process_slot_shared *shared,
                        enum launch_role role, uint32_t index);
@@ -122,8 +125,14 @@ void process_slot_replace(struct process_slot *k);
  * until the result is not PENDING. */
 enum reload_channel_reply process_slot_reload(struct process_slot *k);
 
-/* Leaves the workers that drain long at most the ordinary timeout, from now on. */
-void process_slot_shorten_drains(struct process_slot *k);
+/* Treats the draining workers that keep their streams as if they were replaced for a setting now. */
+void process_slot_end_kept_streams(struct process_slot *k);
+
+/* Gives the draining processes the current drain timeout, counted from their replacement. */
+void process_slot_update_drains(struct process_slot *k);
+
+/* Returns true if a draining process may lack one of the current encryption keys. */
+bool process_slot_drains_other_keys(const struct process_slot *k);
 
 /* Returns true if p is a worker that accepts connections and has a visible page. p may be NULL. */
 bool process_slot_serves(const struct process_slot_process *p);

@@ -54,7 +54,9 @@ void reconfigure_apply(struct process_slot_shared *shared, const struct config *
     shared->backoff_ms = (uint64_t)c->limits.module_backoff_ms;
     shared->kills_window_ms = (uint64_t)c->limits.module_kills_window_ms;
     shared->drain_ms = (uint64_t)c->limits.replace_grace_ms;
-    shared->drains_long = false;
+    shared->ends_streams = !reloadable_is_given(c, "limits.replace_grace_ms");
+    shared->keeps_streams = false;
+    shared->keys = server_keys_fingerprint(c);
     log_configure(
         &(struct log_setup){.level = c->log_level, .json = c->log_json, .process = "supervisor"});
 }
@@ -82,20 +84,20 @@ static void drop_resources(struct config *c)
 }
 
 /* A new key becomes active only after the workers without it have exited. */
-static void shorten_drains_for_keys(const struct reconfigure *r)
+static void end_streams_for_keys(const struct reconfigure *r)
 {
     if (server_keys_fingerprint(r->previous.config) == server_keys_fingerprint(r->launch->config))
         return;
     for (size_t i = 0; i < r->rolling.count; i++)
-        process_slot_shorten_drains(&r->rolling.process_slots[i]);
+        process_slot_end_kept_streams(&r->rolling.process_slots[i]);
 }
 
 /* Call it before workers are replaced only for their folders. After a rolling restart that is stuck,
  * they may differ in more. */
-static void allow_long_drains(const struct reconfigure *r)
+static void keep_streams(const struct reconfigure *r)
 {
-    r->shared->drains_long = !r->rolling.active && dev_mode_owner() == 0 &&
-                             !reloadable_is_given(r->launch->config, "limits.replace_grace_ms");
+    r->shared->keeps_streams =
+        !r->rolling.active && dev_mode_owner() == 0 && r->shared->ends_streams;
 }
 
 /* Makes c the current launch configuration and saves the previous one. Takes ownership of c on
@@ -114,7 +116,7 @@ static bool set_launch_config(struct reconfigure *r, struct config *c, struct er
     *text = fd;
     r->shared->generation = ++r->last_generation;
     reconfigure_apply(r->shared, c);
-    shorten_drains_for_keys(r);
+    end_streams_for_keys(r);
     drop_resources(c);
     return true;
 }
@@ -162,6 +164,8 @@ static void on_done(void *user)
     const bool is_rollback = r->previous.config == NULL;
     discard_previous(r);
     r->stuck = false;
+    for (size_t i = 0; i < r->rolling.count; i++)
+        process_slot_update_drains(&r->rolling.process_slots[i]);
     if (r->upgraded_from != NULL) {
         log_info("server", "upgraded from %s to %s: control and %u worker%s replaced",
                  r->upgraded_from, version_text(), workers, workers == 1 ? "" : "s");
@@ -227,7 +231,7 @@ static bool replace_workers(struct reconfigure *r, struct config *c, struct err 
     struct process_slot_process *control = previous_control(r);
     if (control != NULL)
         control->generation = r->shared->generation;
-    allow_long_drains(r);
+    keep_streams(r);
     rolling_restart_begin(&r->rolling);
     return true;
 }
@@ -290,7 +294,7 @@ void reconfigure_reload(struct reconfigure *r, const char *cause)
     const bool keeps_workers = reloadable_equal_for_workers(r->previous.config, c);
     const bool only_sites = keeps_workers || reloadable_equal_for_control(r->previous.config, c);
     if (only_sites && !keeps_workers)
-        allow_long_drains(r);
+        keep_streams(r);
     rolling_restart_begin_keeping(&r->rolling, keeps_workers ? r->previous.generation : 0);
     r->rolling.keeps_control = only_sites && previous_control(r) != NULL;
 }

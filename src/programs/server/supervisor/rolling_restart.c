@@ -187,15 +187,3 @@ void rolling_restart_step(struct rolling_restart *r)
     r->active = false;
     r->on_done(r->user);
 }
-
-bool rolling_restart_is_draining(const struct rolling_restart *r)
-{
-    for (size_t i = 0; i < r->count; i++) {
-        const struct process_slot *k = &r->process_slots[i];
-        for (const struct process_slot_process *p = k->old; p != NULL; p = p->older) {
-            if (!p->drains_long)
-                return true;
-        }
-    }
-    return false;
-}

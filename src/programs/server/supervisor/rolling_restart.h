@@ -44,8 +44,4 @@ void rolling_restart_begin_keeping(struct rolling_restart *r, uint32_t generatio
 /* Advances as far as currently possible. Call every few milliseconds while active. */
 void rolling_restart_step(struct rolling_restart *r);
 
-/* Returns true if a replaced process is still draining. One that drains long does not count,
- * because it has the current encryption keys. */
-bool rolling_restart_is_draining(const struct rolling_restart *r);
-
 #endif

@@ -56,7 +56,11 @@
 #include "script/jsc/executable_memory.h"
 #include "script/jsc/jsc_library.h"
 
-enum { WATCH_MS = 50, START_WATCH_MS = 5 };
+enum {
+    WATCH_MS = 50,
+    START_WATCH_MS = 5,
+    START_MAX_MS = 15 * 60 * 1000, /* a start that waits for its cluster may never end */
+};
 
 struct supervisor {
     struct loop *loop;
@@ -78,6 +82,7 @@ struct supervisor {
     struct timeout grace;
     struct readiness *ready;         /* NULL: --ready cannot find this server */
     struct reload_requests *reloads; /* NULL: "dgate reload" cannot find it */
+    uint64_t began_ms;
     bool announced;
     bool is_aborting;   /* the grace period has expired */
     bool reconfiguring; /* the service manager was sent RELOADING=1 */
@@ -312,10 +317,10 @@ static void announce(struct supervisor *sv)
  * back. */
 static void publish_settled_keys(struct supervisor *sv)
 {
-    const struct reconfigure *r = &sv->reconfigure;
-    const bool settled = !r->rolling.active && !rolling_restart_is_draining(&r->rolling);
-    atomic_store(&sv->scoreboard->settled_keys,
-                 settled ? server_keys_fingerprint(sv->launch.config) : 0);
+    bool settled = !sv->reconfigure.rolling.active;
+    for (size_t i = 0; settled && i < sv->slot_count; i++)
+        settled = !process_slot_drains_other_keys(&sv->process_slots[i]);
+    atomic_store(&sv->scoreboard->settled_keys, settled ? sv->shared.keys : 0);
 }
 
 /* Returns how long on_watch() has nothing to do, unless an event arrives. */
@@ -347,6 +352,16 @@ static void on_sleep(void *user, bool is_asleep)
     }
 }
 
+/* Returns true during a start, reload, upgrade or shutdown. Each has its own time limit. */
+static bool needs_time(const struct supervisor *sv)
+{
+    if (sv->shared.stopping)
+        return true;
+    if (!sv->announced)
+        return loop_now_ms(sv->loop) - sv->began_ms < START_MAX_MS;
+    return !reconfigure_is_idle(&sv->reconfigure);
+}
+
 static void on_watch(struct timeout *t)
 {
     struct supervisor *sv = container_of(t, struct supervisor, watch);
@@ -366,6 +381,8 @@ static void on_watch(struct timeout *t)
         notify_ready(sv);
     }
     systemd_notify_alive(now);
+    if (needs_time(sv))
+        systemd_notify_extend(now);
     child_reap_orphans();
     timeout_set(&sv->watch, sv->announced ? WATCH_MS : START_WATCH_MS);
     loop_observe_sleep(sv->loop, on_sleep, sv);
@@ -391,6 +408,7 @@ static bool create_node_segment(struct supervisor *sv, struct err *e)
                                         .http_cache_bytes = (uint64_t)limits->http_cache_bytes,
                                         .breakers = (uint32_t)limits->node_switches,
                                         .series = (uint32_t)sv->launch.config->metrics.series_max};
+    node.workers_used = sv->launch.workers;
     node.quotas = (uint32_t)limits->node_quotas;
     node.endpoints = (uint32_t)limits->node_endpoints;
     node.custom_series = (uint32_t)sv->launch.config->metrics.custom_series_max;
@@ -440,7 +458,7 @@ static bool prepare(struct supervisor *sv, struct err *e)
                            "or SELinux): modules run without the JIT, about ten times slower");
     }
     l->workers = memory_plan_workers(l->config);
-    l->extra_slots = LAUNCH_EXTRA_SLOTS;
+    l->extra_slots = launch_extra_slots(l->workers);
     memory_plan_fit(l->config, l->workers);
     memory_plan_log(l->config, l->workers);
     config_reload_fit_fd_limit(l->config, l->workers, NULL);
@@ -504,7 +522,8 @@ static void adopt(struct supervisor *sv, const struct handover *h, bool foreign_
         size_t slot_index = p->identity.role == LAUNCH_CONTROL ? 0 : 1 + (size_t)p->identity.index;
         struct process_slot_process process = {.slot = p->identity.slot,
                                                .generation = sv->shared.generation,
-                                               .foreign_page = foreign_scoreboard};
+                                               .foreign_page = foreign_scoreboard,
+                                               .is_released = h->store_format < 17 /* UNTIL 0.4 */};
         struct err e = {0};
         if (slot_index >= sv->slot_count || p->identity.slot >= launch_slots(&sv->launch) ||
             process_slot_adopt(&sv->process_slots[slot_index], &process, p->pid, p->drains, &e) !=
@@ -625,6 +644,7 @@ int supervisor_run(const struct supervisor_options *options)
     log_start_async();
     systemd_notify_begin();
     struct supervisor sv = {.launch = {.config = options->config}, .loop = loop_create()};
+    sv.began_ms = loop_now_ms(sv.loop);
     sv.storage.lock_fd = -1;
     sv.shared = (struct process_slot_shared){
         .loop = sv.loop, .on_empty = on_empty, .on_ended = on_ended, .user = &sv};

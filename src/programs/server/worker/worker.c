@@ -107,9 +107,19 @@ static void publish_counters(struct worker *w)
                           memory_order_relaxed);
 }
 
+/* Skips the teardown, for which the supervisor leaves no time. */
+static void exit_now(struct worker *w)
+{
+    publish_counters(w);
+    line_writer_destroy(w->access_log);
+    _exit(EXIT_SUCCESS);
+}
+
 static void on_exported(void *user)
 {
-    const struct worker *w = user;
+    struct worker *w = user;
+    if (timeout_is_set(&w->abort))
+        exit_now(w);
     loop_stop(w->loop);
 }
 
@@ -162,8 +172,7 @@ static void stop(struct worker *w)
 static void on_retire(void *user, int signum)
 {
     struct worker *w = user;
-    w->drains_long = signum == WORKER_SIGNAL_LONG_DRAIN;
-    if (!w->drains_long)
+    if (signum != WORKER_SIGNAL_KEEP_STREAMS)
         proxy_drain(w->proxy);
     if (w->stopping)
         return;
@@ -248,7 +257,7 @@ static void on_heartbeat(struct timeout *t)
     if (timeout_is_set(&w->recycle_timer))
         return;
     atomic_store_explicit(&w->page->heartbeat_ns, now + paused_time_ns(), memory_order_release);
-    if (w->drains_long && script_vm_wants_restart(w->vm))
+    if (w->retired && script_vm_wants_restart(w->vm))
         recycle(w);
     if (w->stopping)
         return;
@@ -382,16 +391,33 @@ static void on_shutdown_delay(struct timeout *t)
     timeout_set(&w->drain, RETIRE_IDLE_MS);
 }
 
-/* Resets the TCP connections, so that a truncated stream does not look complete, and logs them. */
+static void on_end_streams(void *user, int signum)
+{
+    (void)signum;
+    const struct worker *w = user;
+    tcp_server_abort(w->tcp);
+    proxy_end_streams(w->proxy);
+}
+
+/* Resets the connections, so that a truncated stream does not look complete. The loop goes on
+ * briefly, because a request's log line may wait for requestFinished. */
 static void on_abort(void *user, int signum)
 {
     (void)signum;
     struct worker *w = user;
+    if (timeout_is_set(&w->abort))
+        return;
+    timeout_set(&w->abort, WORKER_ABORT_MS / 4);
+    stop_accepting(w);
+    worker_udp_destroy(w->udp);
+    w->udp = NULL;
     tcp_server_abort(w->tcp);
-    worker_udp_abort(w->udp);
-    publish_counters(w);
-    line_writer_destroy(w->access_log);
-    _exit(EXIT_SUCCESS);
+    http_server_abort(w->http);
+}
+
+static void on_abort_timeout(struct timeout *t)
+{
+    exit_now(container_of(t, struct worker, abort));
 }
 
 static void on_term(void *user, int signum)
@@ -581,6 +607,7 @@ static void finish(struct worker *w)
     malloc_trimmer_finish(&w->trimmer);
     timeout_finish(&w->recycle_timer);
     timeout_finish(&w->drain);
+    timeout_finish(&w->abort);
     timeout_finish(&w->sampling);
     timeout_finish(&w->shutdown_delay);
     worker_udp_destroy(w->udp);
@@ -664,12 +691,14 @@ int worker_run(struct launch *l, const struct launch_child *identity)
     malloc_trimmer_init(&w.trimmer, w.loop, TRIM_MS);
     timeout_init(&w.recycle_timer, w.loop, on_recycle_timeout);
     timeout_init(&w.drain, w.loop, on_drain);
+    timeout_init(&w.abort, w.loop, on_abort_timeout);
     timeout_init(&w.shutdown_delay, w.loop, on_shutdown_delay);
     w.signals[0] = signals_watch(w.loop, SIGTERM, on_term, &w);
     w.signals[1] = signals_watch(w.loop, LAUNCH_SIGNAL_RETIRE, on_retire, &w);
     w.signals[2] = signals_watch(w.loop, WORKER_SIGNAL_ABORT, on_abort, &w);
-    w.signals[3] = signals_watch(w.loop, WORKER_SIGNAL_LONG_DRAIN, on_retire, &w);
+    w.signals[3] = signals_watch(w.loop, WORKER_SIGNAL_KEEP_STREAMS, on_retire, &w);
     w.signals[4] = signals_watch(w.loop, LAUNCH_SIGNAL_REOPEN, on_reopen, &w);
+    w.signals[5] = signals_watch(w.loop, WORKER_SIGNAL_END_STREAMS, on_end_streams, &w);
     if (offline_is_on)
         worker_offline_open(&w, on_any_request);
     worker_descriptors_open(&w);

@@ -9,9 +9,12 @@
 
 /* Like LAUNCH_SIGNAL_RETIRE, but the WebSockets of modules stay open until that signal or SIGTERM
  * follows. Only a worker of this version that serves has a handler. */
-#define WORKER_SIGNAL_LONG_DRAIN SIGRTMIN
+#define WORKER_SIGNAL_KEEP_STREAMS SIGRTMIN
 
-/* The time from that signal until SIGKILL. */
+/* Tells a draining worker to close its tunnels, TCP connections and event streams. */
+#define WORKER_SIGNAL_END_STREAMS (SIGRTMIN + 1)
+
+/* The time from WORKER_SIGNAL_ABORT until SIGKILL. */
 enum { WORKER_ABORT_MS = 1000 };
 
 /* Runs until SIGTERM or LAUNCH_SIGNAL_RETIRE, drains, and returns the exit status. */

@@ -66,13 +66,13 @@ struct worker {
     struct timeout recycle_timer;
     struct timeout drain;
     struct timeout shutdown_delay;
-    struct signals *signals[5];
+    struct timeout abort; /* set after WORKER_SIGNAL_ABORT */
+    struct signals *signals[6];
     struct proxy_header *global_headers;
     const char **tags;
     bool serving;
     bool stopping;
     bool retired;
-    bool drains_long;   /* see WORKER_SIGNAL_LONG_DRAIN */
     bool is_stalled;    /* the node is: see control/cluster/ops/stall_watch.h */
     bool shutting_down; /* the whole server is stopping */
     struct module_log lines;

@@ -284,12 +284,6 @@ void worker_udp_stop(struct worker_udp *u)
     quic_server_stop(u->quic);
 }
 
-void worker_udp_abort(struct worker_udp *u)
-{
-    if (u != NULL)
-        quic_server_abort(u->quic);
-}
-
 void worker_udp_destroy(struct worker_udp *u)
 {
     if (u == NULL)

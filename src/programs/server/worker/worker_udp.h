@@ -26,9 +26,6 @@ bool worker_udp_serves(const struct worker_udp *u, uint16_t port);
 /* Stops accepting connections for good. The open ones drain with the HTTP server. */
 void worker_udp_stop(struct worker_udp *u);
 
-/* Tells the clients that the process exits: the kernel does that only for TCP. */
-void worker_udp_abort(struct worker_udp *u);
-
 /* Closes all connections. Call it before the HTTP server is destroyed. */
 void worker_udp_destroy(struct worker_udp *u);
 

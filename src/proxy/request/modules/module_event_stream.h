@@ -1,5 +1,5 @@
 /* Event streams of dgate/pubsub: a response that carries one is aborted when the route no longer
- * runs the request's program. It outlasts a drain, like any other stream. */
+ * runs the request's program. A drain treats it like any other event stream. */
 #ifndef PROXY_REQUEST_MODULES_MODULE_EVENT_STREAM_H
 #define PROXY_REQUEST_MODULES_MODULE_EVENT_STREAM_H
 

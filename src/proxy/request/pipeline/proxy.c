@@ -20,6 +20,7 @@
 #include "proxy/request/modules/module_restart.h"
 #include "proxy/request/modules/module_stream.h"
 #include "proxy/request/modules/module_subrequest.h"
+#include "proxy/request/pipeline/proxy_end.h"
 #include "proxy/request/pipeline/proxy_events.h"
 #include "proxy/request/proxy_context.h"
 #include "proxy/request/proxy_policy.h"
@@ -75,6 +76,8 @@ struct proxy *proxy_create(struct loop *loop, struct catalog *catalog, struct ht
     p->upstream_events = &proxy_events_upstream;
     p->flow = &module_stream_flow;
     p->create_request = proxy_events_create_request;
+    ilist_init(&p->streams);
+    p->end_streams.run = proxy_end_on_streams;
     ilist_init(&p->subrequests);
     ilist_init(&p->subrequest_parents);
     return p;
@@ -90,6 +93,7 @@ void proxy_destroy(struct proxy *p)
     fetch_pool_destroy(p->fetch_pool);
     handler_cache_destroy(p->handler_cache);
     module_restart_stop(p);
+    loop_unschedule(&p->end_streams);
     proxy_concurrency_finish(p);
     proxy_lease_finish(&p->leases);
     caller_lease_finish(&p->caller_leases);
@@ -107,6 +111,12 @@ void proxy_drain(struct proxy *p)
         return;
     p->is_draining = true;
     module_restart_drain(p);
+}
+
+void proxy_end_streams(struct proxy *p)
+{
+    p->ends_streams = true;
+    loop_schedule(p->loop, &p->end_streams);
 }
 
 void proxy_handle(void *user, struct exchange *x)

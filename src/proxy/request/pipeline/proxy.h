@@ -25,6 +25,9 @@ void proxy_destroy(struct proxy *p);
 /* Reports that the worker accepts no more connections. The WebSockets of modules then close. */
 void proxy_drain(struct proxy *p);
 
+/* Aborts the tunnels and the event streams of GET requests, also those that begin later. */
+void proxy_end_streams(struct proxy *p);
+
 /* An http_server_fn: user is the struct proxy. */
 void proxy_handle(void *user, struct exchange *x);
 

@@ -33,6 +33,7 @@ static void release(struct proxy_request *r)
     proxy_access_log_end(r);
     request_outcome_report(r);
     loop_unschedule(&r->wake);
+    ilist_remove(&r->stream_node);
     proxy_timer_release(&r->proxy->timers, r->timer);
     r->timer = NULL;
     proxy_limits_release(r);
@@ -76,6 +77,19 @@ enum proxy_action proxy_end_abort(struct proxy_request *r)
         exchange_reset(r->down, r->abort_code);
     proxy_end_reset(r, r->abort_code);
     return PROXY_SUSPEND;
+}
+
+/* Not step ABORT: the route has not failed. */
+void proxy_end_on_streams(struct loop_task *t)
+{
+    struct proxy *p = container_of(t, struct proxy, end_streams);
+    for (struct ilist_node *n = ilist_pop(&p->streams); n != NULL; n = ilist_pop(&p->streams)) {
+        struct proxy_request *r = container_of(n, struct proxy_request, stream_node);
+        if (r->down->end_sent && !r->response.tunnel)
+            continue;
+        exchange_reset(r->down, EXCHANGE_SHUTDOWN);
+        proxy_end_reset(r, EXCHANGE_SHUTDOWN);
+    }
 }
 
 enum proxy_action proxy_end_wait(struct proxy_request *r)

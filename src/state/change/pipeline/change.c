@@ -298,12 +298,13 @@ static enum err_code check_format(struct change *c)
         const uint64_t format = change_part_format(p);
         if (format <= readable)
             continue;
-        return err_set_reason(
-            &c->result.error, ERR_REASON_UPGRADE_REQUIRED, "%s %.*s uses a field that %s",
-            model_kind_name(p->ref.kind), STR_ARG(p->ref.name),
-            format > worker_format(c->sink)
-                ? "the workers of the previous version do not support: wait until they have exited"
-                : "some cluster nodes do not support: upgrade them first");
+        return err_set_reason(&c->result.error, ERR_REASON_UPGRADE_REQUIRED,
+                              "%s %.*s uses a field that %s", model_kind_name(p->ref.kind),
+                              STR_ARG(p->ref.name),
+                              format > worker_format(c->sink)
+                                  ? "the workers of the previous version do not support: wait "
+                                    "until they have exited, at most limits.drain_timeout_ms"
+                                  : "some cluster nodes do not support: upgrade them first");
     }
     return ERR_OK;
 }

@@ -12,10 +12,8 @@
 #include "programs/server/supervisor/process_slot.h"
 #include "programs/server/worker/worker.h"
 
-enum {
-    FAKE_WORKERS = 2,
-    FAKE_SLOTS = FAKE_WORKERS * (LAUNCH_SLOTS_PER_WORKER + LAUNCH_EXTRA_SLOTS)
-};
+enum { FAKE_WORKERS = 2, FAKE_EXTRA_SLOTS = 2 };
+enum { FAKE_SLOTS = FAKE_WORKERS * (LAUNCH_SLOTS_PER_WORKER + FAKE_EXTRA_SLOTS) };
 
 /* Launch settings that contain this word act like 'r'. */
 #define FAKE_CONTROL_REJECTS "control-refuses"
@@ -46,7 +44,7 @@ static inline void fake_child_main(int argc, char **argv)
         _exit(LAUNCH_EXIT_BAD_CONFIG);
     (void)sigemptyset(&stop_signals);
     (void)sigaddset(&stop_signals, SIGTERM);
-    (void)signal(WORKER_SIGNAL_LONG_DRAIN, SIG_IGN);
+    (void)signal(WORKER_SIGNAL_KEEP_STREAMS, SIG_IGN);
     if (mode != 'k')
         (void)sigaddset(&stop_signals, LAUNCH_SIGNAL_RETIRE);
     (void)sigprocmask(SIG_BLOCK, &stop_signals, NULL);
@@ -128,6 +126,15 @@ static inline size_t fake_running(const struct fake_supervisor *w)
     for (size_t i = 0; i < ARRAY_LEN(w->process_slots); i++)
         n += process_slot_running(&w->process_slots[i]);
     return n;
+}
+
+static inline bool fake_is_draining(const struct process_slot *slots, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (slots[i].old != NULL)
+            return true;
+    }
+    return false;
 }
 
 static inline void fake_supervisor_finish(struct fake_supervisor *w)

@@ -263,24 +263,65 @@ static void test_hung_worker_is_killed(void **state)
     fake_supervisor_finish(&w);
 }
 
-static void test_long_drain_is_shortened(void **state)
+/* Returns a slot with a draining worker that only a signal without a handler ends. */
+static struct process_slot *draining_worker(struct fake_supervisor *w)
 {
-    (void)state;
-    struct fake_supervisor w;
-    fake_supervisor_init(&w);
-    struct process_slot *k = &w.process_slots[1];
-    fake_settings(&w, "k");
-    w.shared.drain_ms = 1;
-    w.shared.drains_long = true;
+    struct process_slot *k = &w->process_slots[1];
+    fake_settings(w, "k");
     process_slot_start(k);
     until(process_slot_serves(k->now));
     process_slot_replace(k);
     until(process_slot_serves(k->next));
     assert_true(process_slot_advance(k));
-    assert_true(k->old->grace.due_ms >= k->old->replaced_ms + PROCESS_SLOT_LONG_DRAIN_MS);
-    process_slot_shorten_drains(k);
+    return k;
+}
+
+static void test_streams_end_before_requests(void **state)
+{
+    (void)state;
+    struct fake_supervisor w;
+    fake_supervisor_init(&w);
+    w.shared.drain_ms = 3600000;
+    w.shared.ends_streams = true;
+    w.shared.keeps_streams = true;
+    struct process_slot *k = draining_worker(&w);
+    assert_false(timeout_is_set(&k->old->streams));
+    process_slot_end_kept_streams(k);
+    assert_true(timeout_is_set(&k->old->streams));
+    assert_true(k->old->streams.due_ms >= k->old->replaced_ms + PROCESS_SLOT_DRAIN_MIN_MS);
+    assert_true(k->old->grace.due_ms >= k->old->replaced_ms + w.shared.drain_ms);
+    timeout_set(&k->old->streams, 0);
     until(k->old == NULL);
     fake_supervisor_finish(&w);
+}
+
+static void test_draining_worker_follows_the_settings(void **state)
+{
+    (void)state;
+    struct fake_supervisor w;
+    fake_supervisor_init(&w);
+    w.shared.drain_ms = 3600000;
+    w.shared.keys = 7;
+    struct process_slot *k = draining_worker(&w);
+    assert_false(process_slot_drains_other_keys(k));
+    w.shared.keys = 8;
+    assert_true(process_slot_drains_other_keys(k));
+    w.shared.drain_ms = 0;
+    process_slot_update_drains(k);
+    until(k->old == NULL);
+    assert_false(process_slot_drains_other_keys(k));
+    fake_supervisor_finish(&w);
+}
+
+static void test_number_of_slots(void **state)
+{
+    (void)state;
+    for (uint32_t workers = 1; workers <= LAUNCH_WORKERS_MAX; workers++) {
+        const struct launch l = {.workers = workers, .extra_slots = launch_extra_slots(workers)};
+        assert_in_range(launch_slots(&l), 4 * workers, LAUNCH_SLOTS_MAX);
+        if (workers <= 60)
+            assert_int_equal(launch_slots(&l), 17 * workers);
+    }
 }
 
 int main(int argc, char **argv)
@@ -299,7 +340,9 @@ int main(int argc, char **argv)
         T(test_control_is_replaced),
         T(test_adopted_processes),
         T(test_hung_worker_is_killed),
-        T(test_long_drain_is_shortened),
+        T(test_streams_end_before_requests),
+        T(test_draining_worker_follows_the_settings),
+        T(test_number_of_slots),
 #undef T
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

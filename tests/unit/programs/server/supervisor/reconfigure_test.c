@@ -32,7 +32,7 @@ static void setup(struct fixture *t)
     config_text_write(BASE);
     t->launch = (struct launch){.config = config_text_load(),
                                 .workers = FAKE_WORKERS,
-                                .extra_slots = LAUNCH_EXTRA_SLOTS,
+                                .extra_slots = FAKE_EXTRA_SLOTS,
                                 .store_dir = mem_strdup(config_text_dir)};
     config_reload_fit_fd_limit(t->launch.config, FAKE_WORKERS, NULL);
     (void)close(t->w.sockets.fds[LAUNCH_FD_SETTINGS]);
@@ -67,7 +67,7 @@ static bool is_settled(struct fixture *t)
 {
     reconfigure_step(&t->r);
     return !t->r.rolling.active && t->r.waiting == RECONFIGURE_NONE &&
-           !rolling_restart_is_draining(&t->r.rolling);
+           !fake_is_draining(t->r.rolling.process_slots, t->r.rolling.count);
 }
 
 static void assert_serves(const struct fixture *t, size_t tags)

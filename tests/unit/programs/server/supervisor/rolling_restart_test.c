@@ -71,7 +71,7 @@ static void test_everything_is_replaced(void **state)
     until(stepped(&r, &r.done));
     assert_false(r.rolling.active);
     assert_all_current(&r);
-    until(!rolling_restart_is_draining(&r.rolling));
+    until(!fake_is_draining(r.rolling.process_slots, r.rolling.count));
     assert_int_equal(fake_running(&r.w), 3);
     assert_int_equal(r.failed + r.w.emptied, 0);
     fake_supervisor_finish(&r.w);
@@ -204,7 +204,7 @@ static void test_waits_for_old_workers_to_stop_accepting(void **state)
     until(stepped(&r, &r.done));
     const struct process_slot_process *before = r.w.process_slots[1].now;
     r.done = 0;
-    until(!rolling_restart_is_draining(&r.rolling));
+    until(!fake_is_draining(r.rolling.process_slots, r.rolling.count));
     fake_settings(&r.w, "s");
     rolling_restart_begin(&r.rolling);
     until((rolling_restart_step(&r.rolling), r.w.process_slots[0].old != NULL));
