@@ -15,7 +15,7 @@ const CREDENTIAL = 'test-credential';
 const START_MS = 120_000;
 
 /** These gaps are the source's too, or else a request would leak. */
-const SOURCE_GAP = /reaches the same path of the|reaches the \w+ without this|sends the PHP source/;
+const SOURCE_GAP = /reaches the same path of the|reaches the \w+ without this/;
 
 /** Returns the output of "check --strict" if it has more than such warnings. */
 function problemOf({ status, stdout, stderr }) {

@@ -22,6 +22,7 @@ function viewOf({ status, headers, body }, request, world) {
 function differs(aspect, peer, ours) {
     if (PER_CONNECTION.test(aspect.split(' ').at(-1))) return false;
     if (peer[aspect] === undefined && /request header x-(forwarded|real)|cache-control|vary/.test(aspect)) return false;
+    if (peer.status >= 400 && /cache-control/.test(aspect) && /max-age=[1-9]/.test(peer[aspect])) return false; // an error is not made cacheable
     if (/content-type|www-authenticate/.test(aspect)) return false; // each server has its own
     if (peer[aspect] === 'forged' && ours[aspect] === undefined) return false; // the client's header, not a configured one
     return peer[aspect] !== ours[aspect];

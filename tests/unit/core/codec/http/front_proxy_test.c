@@ -1,5 +1,4 @@
-#include "core/base/container.h"
-#include "core/codec/http/front_proxy.h"
+#include "core/codec/http/front_proxy.c" /* NOLINT(bugprone-suspicious-include) */
 #include "testing.h"
 
 static void test_classify(void **state)
@@ -8,7 +7,7 @@ static void test_classify(void **state)
     static const struct {
         const char *name;
         enum front_proxy_kind kind;
-    } rows[] = {
+    } names[] = {
         {"", FRONT_PROXY_NONE},
         {"Accept", FRONT_PROXY_NONE},
         {"Remote", FRONT_PROXY_NONE},
@@ -22,14 +21,25 @@ static void test_classify(void **state)
         {"X-Original-Forwarded-For", FRONT_PROXY_NETWORK},
         {"X-Goog-Authenticated-User-Email", FRONT_PROXY_USER},
     };
-    for (size_t i = 0; i < ARRAY_LEN(rows); i++)
-        assert_int_equal(front_proxy_classify(str_of(rows[i].name)), rows[i].kind);
+    for (size_t i = 0; i < ARRAY_LEN(names); i++)
+        assert_int_equal(front_proxy_classify(str_of(names[i].name)), names[i].kind);
+}
+
+static void test_each_row_is_found(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        assert_true(rows[i].prefix.len >= PREFIX_MIN);
+        assert_true(i == 0 || strcmp(rows[i - 1].prefix.p, rows[i].prefix.p) < 0);
+        assert_int_equal(front_proxy_classify(rows[i].prefix), rows[i].kind);
+    }
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_classify),
+        cmocka_unit_test(test_each_row_is_found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
