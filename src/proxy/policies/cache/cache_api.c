@@ -203,13 +203,15 @@ static bool names_caller(const struct script_http_cache_request *q)
     return has_name;
 }
 
-/* Returns true for a credential that no variant keeps apart (RFC 9111 section 3.5). */
+/* Returns true for a credential that no variant keeps apart (RFC 9111 section 3.5). For a caller,
+ * which has entries of its own, the gateway sets such headers as Client-Cert itself. */
 static bool has_credential(const struct script_http_cache_request *q, struct str vary)
 {
     for (uint32_t i = 0; i < q->headers.n; i++) {
         const struct str name = q->headers.v[i].name;
         const bool is_personal =
-            credential_name_matches(name) || front_proxy_classify(name) == FRONT_PROXY_USER;
+            credential_name_matches(name) ||
+            (front_proxy_classify(name) == FRONT_PROXY_USER && !names_caller(q));
         if (str_eq_nocase(name, STR("Authorization")) || (is_personal && !str_has_item(vary, name)))
             return true;
     }
