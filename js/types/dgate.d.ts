@@ -1138,7 +1138,7 @@ declare module "dgate/state" {
         namespace?: string;
         schema?: unknown;
         type?: "document";
-        visibility?: "public" | "private";
+        visibility?: "namespace" | "public" | "private";
         tags?: string[];
     }
     /** A document, with the fields of the admin API. */

@@ -16,6 +16,7 @@ async function upgradeUnderLoad(nodes, url) {
     await first.module('m', 'export const requestModifier = (ctx) => { ctx.request().headers.set("X-Module", "b"); };');
     const policies = { headers: { request: { set: { 'X-Policy': 'a' } } } };
     await first.put('route', { name: 'r', paths: ['/r'], methods: ['GET'], service: 'up', modules: ['m'], policies });
+    await first.put('collection', { name: 'old' });
     const check = (response) => response.status === 200 && response.text === 'a b';
     for (const node of nodes) await until('the route is served', async () => check(await node.proxy('/r')), TIMEOUT_MS);
 
@@ -26,6 +27,7 @@ async function upgradeUnderLoad(nodes, url) {
             await upgrade(node);
             if (nodes.length > 1) await settled(nodes);
             for (const [i, writer] of nodes.entries()) services.push(await writer.put('service', { name: `s${step}-${i}`, urls: [url] }));
+            await node.put('collection', { name: `new${step}` });
         }
         await load.more(100);
     } finally {
@@ -33,6 +35,9 @@ async function upgradeUnderLoad(nodes, url) {
     }
     assert.deepEqual(load.failures, []);
     for (const node of nodes) {
+        const visibility = async (name) => (await node.admin('GET', `/api/v1/collection/${name}`)).json.data.visibility;
+        assert.deepEqual([await visibility('old'), await visibility('new0')], ['public', 'namespace']);
+        await node.logged('collection default/old is public');
         for (const { name, urls } of services) {
             const stored = await until(`the node has ${name}`, async () => (await node.admin('GET', `/api/v1/service/${name}`)).json.data, TIMEOUT_MS);
             assert.deepEqual(stored.urls, urls);

@@ -414,7 +414,11 @@ struct model_module {
     json_t *compiled; /* compiler output (script/compiler/compiler.h); not part of the API */
 };
 
-enum model_visibility { MODEL_VISIBILITY_PUBLIC, MODEL_VISIBILITY_PRIVATE };
+enum model_visibility {
+    MODEL_VISIBILITY_NAMESPACE,
+    MODEL_VISIBILITY_PUBLIC,
+    MODEL_VISIBILITY_PRIVATE
+};
 
 struct model_collection {
     char *name;

@@ -139,15 +139,15 @@ test('an account that is revoked while it sends the body changes nothing', async
     assert.equal((await t.call('root', 'GET', 'collection/a/late')).status, 404);
 });
 
-test('modules cannot tell a private collection of another namespace from none', async () => {
+test('modules cannot tell a collection of another namespace from none, unless it is public', async () => {
     await t.ok('root', 'PUT', 'module/default/look', { payloadRaw: `
         import { getCollection } from "dgate/state";
         const look = (name) => getCollection("b/" + name).catch((e) => e.message.replace(name, "NAME"));
-        export const requestHandler = async () => Response.json([await look("hidden-private"), await look("absent")]);` });
+        export const requestHandler = async () => Response.json([await look("hidden-private"), await look("hidden-public"), await look("absent")]);` });
     await t.ok('root', 'PUT', 'route/default/look', { paths: ['/look'], methods: ['GET'], modules: ['look'] });
-    const [ofPrivate, ofAbsent] = (await t.gateway.proxy('/look')).json;
-    assert.match(ofPrivate, /private or not found/);
-    assert.equal(ofAbsent, ofPrivate);
+    const [ofPrivate, ofDefault, ofAbsent] = (await t.gateway.proxy('/look')).json;
+    assert.match(ofPrivate, /not public or not found/);
+    assert.deepEqual([ofDefault, ofAbsent], [ofPrivate, ofPrivate]);
 });
 
 test("only an editor of the namespace sees or revokes a site's users", async () => {

@@ -36,6 +36,7 @@ static const struct fields_choice canary_actions[] = {
 };
 
 static const struct fields_choice visibilities[] = {
+    {"namespace", MODEL_VISIBILITY_NAMESPACE},
     {"public", MODEL_VISIBILITY_PUBLIC},
     {"private", MODEL_VISIBILITY_PRIVATE},
     {NULL, 0},
@@ -215,13 +216,17 @@ static const struct fields_field collection_fields[] = {
      .type = FIELDS_JSON,
      AT(collection.schema),
      .doc = "JSON Schema of the documents, or null"},
+    /* Format 16 stores every value, and reads a missing one as public. So the default needs no
+     * newer format. */
     {.name = "visibility",
+     .flags = FIELDS_STORED_IF_SET,
      .role = FIELDS_RESTRICTS,
      .type = FIELDS_ENUM,
      AT(collection.visibility),
-     .default_int = MODEL_VISIBILITY_PUBLIC,
+     .default_int = MODEL_VISIBILITY_NAMESPACE,
      .choices = visibilities,
-     .doc = "whether the admin API and other namespaces may read the documents"},
+     .doc = "who reads the documents: the namespace's modules and the admin API; with public, "
+            "also the modules of other namespaces; with private, only its own modules"},
     {.name = "type",
      .type = FIELDS_ENUM,
      AT(collection.type),

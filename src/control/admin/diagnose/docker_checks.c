@@ -56,7 +56,7 @@ static void on_collection(void *user, const struct model_ref *ref, struct str va
     struct model_resource *status = admin_lookup_read(
         c->read, &(struct model_ref){MODEL_DOCUMENT, ref->ns, ref->name, STR("status")});
     if (status != NULL && collection != NULL &&
-        collection->collection.visibility == MODEL_VISIBILITY_PUBLIC)
+        collection->collection.visibility != MODEL_VISIBILITY_PRIVATE)
         report(c, ref->ns, status->document.data);
     model_destroy(status);
     model_destroy(collection);

@@ -53,10 +53,11 @@ static json_t *require_collection(struct store_read *read, const struct scope *s
     json_t *found = reserved_name_is(name) ? json_null() : get_one(read, &ref);
     if (!str_eq(scope->module_ns, scope->ns) &&
         !str_eq(json_text_member(found, "visibility"), STR("public"))) {
-        (void)err_set(e, ERR_FORBIDDEN,
-                      "collection %.*s/%.*s is private or not found: modules read only the public "
-                      "collections of other namespaces",
-                      STR_ARG(scope->ns), STR_ARG(name));
+        (void)err_set(
+            e, ERR_FORBIDDEN,
+            "collection %.*s/%.*s is not public or not found: modules read only the public "
+            "collections of other namespaces",
+            STR_ARG(scope->ns), STR_ARG(name));
     } else if (!json_is_object(found)) {
         (void)err_set(e, ERR_NOT_FOUND, "collection %.*s/%.*s: not found", STR_ARG(scope->ns),
                       STR_ARG(name));

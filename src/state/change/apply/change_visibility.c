@@ -4,6 +4,10 @@
 
 #include "config/model/roles.h"
 #include "core/base/buf.h"
+#include "core/base/log.h"
+#include "state/change/stored_resource.h"
+
+enum { LOGGED_MAX = 50 };
 
 static void look_up(struct change_visibility *c, struct store_read *read, struct str key)
 {
@@ -50,4 +54,25 @@ bool change_visibility_may_see(struct change_visibility *c, struct store_read *r
     return roles_allow(roles, ref, ROLES_READ) &&
            (ref->kind != MODEL_DOCUMENT || roles_allow(roles, ref, ROLES_WRITE) ||
             change_visibility_is_shown(c, read, ref));
+}
+
+static bool log_if_public(void *user, struct str key, struct str value)
+{
+    size_t *count = user;
+    struct err e = {0};
+    (void)key;
+    struct model_resource *r = model_decode_stored(MODEL_COLLECTION, store_value_json(value), &e);
+    if (r != NULL && r->collection.visibility == MODEL_VISIBILITY_PUBLIC && (*count)++ < LOGGED_MAX)
+        log_info("state", "collection %s/%s is public: the modules of every namespace can read it",
+                 r->collection.ns, r->collection.name);
+    model_destroy(r);
+    return true;
+}
+
+void change_visibility_log_public(struct store_read *read)
+{
+    size_t count = 0;
+    stored_resource_each_of_kind(read, MODEL_COLLECTION, log_if_public, &count);
+    if (count > LOGGED_MAX)
+        log_info("state", "%zu more collections are public", count - LOGGED_MAX);
 }

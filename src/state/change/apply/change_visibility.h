@@ -28,4 +28,7 @@ bool change_visibility_is_private(struct change_visibility *c, struct store_read
 bool change_visibility_may_see(struct change_visibility *c, struct store_read *read,
                                const json_t *roles, const struct model_ref *ref);
 
+/* UNTIL 0.4: logs the public collections. Those of format 16 are public without having asked. */
+void change_visibility_log_public(struct store_read *read);
+
 #endif

@@ -267,7 +267,7 @@ static void the_other_kinds(void **state)
     model_destroy(r);
 
     r = decode(MODEL_COLLECTION, "{\"name\":\"c\",\"visibility\":\"\",\"type\":\"\"}");
-    assert_int_equal(r->collection.visibility, MODEL_VISIBILITY_PUBLIC);
+    assert_int_equal(r->collection.visibility, MODEL_VISIBILITY_NAMESPACE);
     model_destroy(r);
 
     r = decode(MODEL_DOCUMENT, "{\"id\":\"1\",\"collection\":\"c\",\"data\":{\"a\":[1,null]},"
@@ -407,7 +407,7 @@ static void invalid_input(void **state)
          "moduleType: expected typescript or javascript, got an integer"},
         {MODEL_MODULE, "{\"compiled\":{\"code\":\"x\"}}", "compiled: unknown field"},
         {MODEL_COLLECTION, "{\"visibility\":\"secret\"}",
-         "visibility: must be public or private, not \"secret\""},
+         "visibility: must be namespace or public or private, not \"secret\""},
         {MODEL_COLLECTION, "{\"type\":\"fetcher\"}", "type: must be document, not \"fetcher\""},
         {MODEL_DOCUMENT, "{\"id\":\"1\"}", "collection: is required|data: is required"},
         {MODEL_DOCUMENT, "{\"id\":\"\",\"data\":1}", "id: is required"},

@@ -69,7 +69,8 @@ static const struct row rows[] = {
      "{\"name\":\"d\",\"namespace\":\"default\",\"patterns\":[\"*.x\"],\"priority\":0,\"cert\":"
      "\"\",\"key\":\"\"}"},
     {MODEL_COLLECTION, "{\"name\":\"c\"}",
-     "{\"name\":\"c\",\"namespace\":\"default\",\"schema\":null,\"visibility\":\"public\",\"type\":"
+     "{\"name\":\"c\",\"namespace\":\"default\",\"schema\":null,\"visibility\":\"namespace\","
+     "\"type\":"
      "\"document\"}"},
     {MODEL_DOCUMENT,
      "{\"id\":\"1\",\"collection\":\"c\",\"data\":{\"b\":1,\"a\":[1.5,\"\xc3\xbc\"]}}",
