@@ -6,3 +6,4 @@ admin:
   key_auth: { keys: ["${ADMIN_KEY}"] }
 namespaces:
   - name: docker
+    allowedHosts: ["*"] # the hosts that labels may name, such as "*.example.com"

@@ -246,7 +246,7 @@ export function importTraefik(path: string, input: unknown, disk: Disk, report: 
             entryPoints.filter(({ port }) => port.number !== 0),
             report,
         ),
-        namespaces: [{ name: NAMESPACE, tags: [...new Set(tags)].map((tag) => `traefik.${tag}`) }],
+        namespaces: [{ name: NAMESPACE, allowedHosts: ["*"], tags: [...new Set(tags)].map((tag) => `traefik.${tag}`) }],
         domains: [{ name: "other-hosts", namespace: NAMESPACE, patterns: ["*"], priority: -1000 }, ...certified],
         secrets: listed([...challenges.secrets, ...secrets].map(inNamespace)),
         collections: data && [{ name: DOCUMENT.collection }, ...collections].map(inNamespace),

@@ -180,14 +180,26 @@ test('allowedHosts', () => withTeamHosts(async ({ call, ok, owner }) => {
     await ok('a', 'PUT', 'domain/a/more', { patterns: ['c.example'] });
 }));
 
-test('claiming a host of the fallback warns', () => withTeamHosts(async ({ ok, owner, serveName }) => {
-    assert.equal(warnings(await ok('a', 'PUT', 'domain/a/one', { patterns: ['one.example'] })), '[]');
+test('a team takes a host of default only with allowedHosts', () => withTeamHosts(async ({ call, ok, owner, serveName }) => {
+    const rejects = async (pattern) => assert.match((await call('a', 'PUT', 'domain/a/new', { patterns: [pattern] })).json.error, /namespace default serves: .* allowedHosts/);
+    await ok('root', 'PUT', 'route/default/all', { paths: ['/**'], hosts: ['www.shop.test'], policies: { respond: { text: 'default' } } });
+    for (const pattern of ['www.shop.test', '*.shop.test', 'www.*', '/shop/']) await rejects(pattern);
+    assert.equal(warnings(await ok('a', 'PUT', 'domain/a/one', { patterns: ['*.one.test'] })), '[]');
+    await ok('root', 'DELETE', 'route/default/all');
     await serveName('default');
-    assert.equal(await owner('two.example'), 'default');
-    assert.match(warnings(await ok('a', 'PUT', 'domain/a/two', { patterns: ['two.example'] })), /two.example claims hosts that namespace default served by fallback/);
-    assert.equal(warnings(await ok('a', 'PATCH', 'domain/a/two', { priority: 1 })), '[]');
-    assert.equal(await owner('two.example'), 'a');
+    await rejects('two.test');
+    assert.equal(await owner('two.test'), 'default');
+    await ok('a', 'PUT', 'domain/a/one', { patterns: ['*.one.test', 'x.one.test'], priority: 1 });
+    assert.match(warnings(await ok('root', 'PUT', 'domain/b/three', { patterns: ['three.test'] })), /claims hosts that namespace default served/);
+    await ok('root', 'PATCH', 'namespace/a', { allowedHosts: ['two.test'] });
+    assert.equal(warnings(await ok('a', 'PUT', 'domain/a/two', { patterns: ['two.test'] })), '[]');
+    assert.equal(await owner('two.test'), 'a');
 }));
+
+test("a team cannot take a host from default's site for any host", () => withTeamHosts(async ({ call, owner }) => {
+    assert.equal(await owner('free.test'), 'any');
+    assert.match((await call('a', 'PUT', 'domain/a/new', { patterns: ['free.test'] })).json.error, /namespace default serves/);
+}, { sites: { 'http://www.localhost': { respond: { text: 'www' } }, ':80': { respond: { text: 'any' } } } }));
 
 test('a plan does not reveal to a viewer which hosts are taken', () => withTeamHosts(async ({ call }) => {
     const file = { domains: [{ name: 'x', namespace: 'a', patterns: ['b.example'] }] };
@@ -205,7 +217,7 @@ test('expensive patterns are limited, and never hand a request to the fallback',
     await gateway.logged('domain a/slow: host matching exceeded its work limit');
     assert.equal(await owner(`own-${host}`), 'a');
     for (const pattern of [host, '*.b.test', '/\\.b\\.test$/']) {
-        await ok('b', 'PUT', 'domain/b/orders', { patterns: [pattern] });
+        await ok('root', 'PUT', 'domain/b/orders', { patterns: [pattern] });
         assert.equal(await owner(host), 'b', pattern);
     }
 }));

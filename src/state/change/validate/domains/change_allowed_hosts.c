@@ -68,6 +68,15 @@ static bool allows(const struct allowed *a, const struct host_pattern *p)
     return !a->is_confined;
 }
 
+bool change_allowed_hosts_is_set(struct change_view *view, struct str ns)
+{
+    struct allowed a = {0};
+    allowed_load(&a, view, ns);
+    const bool is_set = a.is_confined;
+    allowed_finish(&a);
+    return is_set;
+}
+
 static void report_outside(struct check *c, size_t i, bool is_regex)
 {
     struct change_result *result = c->request->result;

@@ -8,4 +8,7 @@
  * pattern outside it. Adds problems for invalid entries, and warnings for domains outside it. */
 void change_allowed_hosts_check(const struct change_hosts_request *r);
 
+/* Returns true if the namespace has allowedHosts, so that the check above has limited its domains. */
+bool change_allowed_hosts_is_set(struct change_view *view, struct str ns);
+
 #endif

@@ -6,7 +6,10 @@
  *   they overlap in part, or it cannot be decided                  accept, in a new lowest tier
  *
  * The lowest tier takes no host from any domain, so it is also the result when the work limit is
- * hit. */
+ * hit.
+ *
+ * A pattern that no claim covers also gets hosts that "default" serves without a domain. That needs
+ * the role editor in "default", or allowedHosts. */
 #include "state/change/validate/domains/change_hosts.h"
 
 #include <stdio.h>
@@ -17,6 +20,8 @@
 #include "config/routing/host_pattern.h"
 #include "core/codec/json/json_access.h"
 #include "state/change/validate/change_check.h"
+#include "state/change/validate/domains/change_allowed_hosts.h"
+#include "state/change/validate/domains/default_hosts.h"
 
 enum {
     STEPS_INITIAL = 2 * 1000 * 1000, /* initial work limit of a request */
@@ -29,9 +34,12 @@ enum {
 struct hosts {
     const struct change_hosts_request *request;
     const struct host_index *index;
-    struct host_index *requested; /* the domains of the request whose rank is known */
-    bool is_restricted;           /* the caller is not an editor of all namespaces */
-    bool has_fallback;            /* "default" serves the hosts that have no domain */
+    struct host_index *requested;  /* the domains of the request whose rank is known */
+    bool is_restricted;            /* the caller is not an editor of all namespaces */
+    bool has_fallback;             /* "default" serves the hosts that have no domain */
+    struct host_index *of_default; /* see default_hosts.h; NULL until it is needed */
+    struct str checked_ns;         /* the namespace that is_granted is about */
+    bool is_granted;               /* it has allowedHosts */
     uint64_t steps;
     uint64_t steps_max;
     uint64_t shadow_steps; /* only for a warning, so they must not count toward steps_max */
@@ -106,7 +114,7 @@ static bool find_cover(void *user, const struct host_index_claim *claim)
     struct candidate *c = user;
     const bool is_better = !is_foreign(c->hosts, claim) &&
                            (c->cover == NULL || precedes(&claim->rank, &c->cover->rank));
-    if ((is_better || (c->hosts->has_fallback && !c->is_claimed)) &&
+    if ((is_better || !c->is_claimed) &&
         host_pattern_covers(claim->pattern, c->pattern, &c->hosts->steps)) {
         c->is_claimed = true;
         c->cover = is_better ? claim : c->cover;
@@ -209,6 +217,53 @@ static void survey(struct candidate *c)
     (void)host_index_each_covering(h->requested, c->pattern, find_winner, c);
 }
 
+/* --- the hosts of "default" --- */
+
+static bool is_disjoint(void *user, const struct host_index_claim *claim)
+{
+    struct candidate *c = user;
+    return take_step(c->hosts) && host_pattern_overlaps(c->pattern, claim->pattern,
+                                                        &c->hosts->steps) == HOST_PATTERN_DISJOINT;
+}
+
+/* Returns true if the pattern may take a host from a route of "default", and nothing grants it. */
+static bool takes_from_default(struct candidate *c)
+{
+    struct hosts *h = c->hosts;
+    if (!c->is_new || c->is_claimed || str_eq(c->rank.ns, STR("default")))
+        return false;
+    if (!str_eq(h->checked_ns, c->rank.ns)) {
+        h->checked_ns = c->rank.ns;
+        h->is_granted = change_allowed_hosts_is_set(h->request->view, c->rank.ns);
+    }
+    if (h->is_granted)
+        return false;
+    if (h->of_default == NULL)
+        h->of_default = default_hosts_index(change_view_read(h->request->view), h->has_fallback);
+    return !host_index_each_overlapping(h->of_default, c->pattern, is_disjoint, c);
+}
+
+/* Returns false after rejecting the pattern. An editor of "default" only gets a warning. */
+static bool check_default(struct candidate *c)
+{
+    struct hosts *h = c->hosts;
+    struct change_result *result = h->request->result;
+    const bool may_take = roles_in(h->request->roles, STR("default")) >= ROLES_EDITOR;
+    if ((may_take && !h->has_fallback) || !takes_from_default(c))
+        return true;
+    if (!may_take) {
+        (void)err_set_reason(&result->error, ERR_REASON_HOST_CONFLICT,
+                             "%s: %s: %.80s would take hosts that namespace default serves: ask a "
+                             "global admin to add it to allowedHosts of namespace %.*s",
+                             c->part->label.p, c->field, c->text, STR_ARG(c->rank.ns));
+    } else if (may_warn(h)) {
+        change_check_problem(&result->warnings, c->part->path, c->field,
+                             "%s: %.80s claims hosts that namespace default served by fallback",
+                             c->part->label.p, c->text);
+    }
+    return may_take;
+}
+
 /* --- the decision --- */
 
 static void reject(const struct candidate *c)
@@ -271,12 +326,6 @@ static void warn(const struct candidate *c, bool is_lowered)
     }
     if (c->winner != NULL && !c->is_shadowed && may_warn(h))
         warn_of_winner(c);
-    if (h->has_fallback && c->is_new && !c->is_claimed && may_warn(h)) {
-        change_check_problem(warnings, c->part->path, c->field,
-                             "%s: %.80s claims hosts that namespace default served by fallback; a "
-                             "domain in default reserves a host",
-                             label, c->text);
-    }
 }
 
 /* Rejects the pattern or assigns its tier. */
@@ -288,6 +337,8 @@ static void decide(struct candidate *c)
         reject(c);
         return;
     }
+    if (!check_default(c))
+        return;
     const bool is_lowered = c->may_overlap || c->is_new_regex;
     if (is_lowered)
         c->rank.tier = host_index_next_tier(h->index);
@@ -394,21 +445,21 @@ static void check_scanned(const struct hosts *h)
 
 /* --- the request --- */
 
+static bool is_domain_put(const struct change_hosts_request *r, const struct change_part *part)
+{
+    return change_part_is(part, CHANGE_PUT, MODEL_DOMAIN) && change_hosts_is_written(r, part);
+}
+
 static bool has_fallback(const struct hosts *h)
 {
     const struct change_hosts_request *r = h->request;
     if (!r->default_namespace || host_index_has_namespace(h->index, STR("default")))
         return false;
     for (size_t i = 0; i < r->n; i++) {
-        if (r->parts[i].ref.kind == MODEL_DOMAIN && str_eq(r->parts[i].ref.ns, STR("default")))
+        if (is_domain_put(r, &r->parts[i]) && str_eq(r->parts[i].ref.ns, STR("default")))
             return false;
     }
     return store_has_prefix(change_view_read(r->view), STORE_RESOURCES, STR("route\0default\0"));
-}
-
-static bool is_domain_put(const struct change_hosts_request *r, const struct change_part *part)
-{
-    return change_part_is(part, CHANGE_PUT, MODEL_DOMAIN) && change_hosts_is_written(r, part);
 }
 
 /* The response shows the resource of the part, also if nothing is written. */
@@ -461,4 +512,5 @@ void change_hosts_check(const struct change_hosts_request *r)
             check_domain(&h, &r->parts[i]);
     }
     host_index_destroy(h.requested);
+    host_index_destroy(h.of_default);
 }
