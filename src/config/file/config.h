@@ -77,6 +77,7 @@ enum config_route_metrics {
 };
 enum config_access_log { CONFIG_ACCESS_LOG_OFF, CONFIG_ACCESS_LOG_TEXT, CONFIG_ACCESS_LOG_JSON };
 enum config_proxy_protocol { CONFIG_PROXY_PROTOCOL_OFF, CONFIG_PROXY_PROTOCOL_ON };
+enum config_takeovers { CONFIG_TAKEOVERS_WILDCARDS, CONFIG_TAKEOVERS_ALL, CONFIG_TAKEOVERS_NONE };
 enum config_auth { CONFIG_AUTH_NONE, CONFIG_AUTH_BASIC, CONFIG_AUTH_KEY };
 
 /* Every duration is in milliseconds, every size in bytes. */
@@ -238,7 +239,7 @@ struct config_kubernetes {
     int64_t ingress_https_port;
     char *ingress_default_certificate; /* "NAMESPACE/NAME" of a Secret; "": none */
     bool ingress_ssl_passthrough;
-    bool reject_host_takeovers;
+    enum config_takeovers reject_host_takeovers;
     char *service;       /* the Service that selects the pods; also the name of the Lease */
     char *pod_selector;  /* "KEY=VALUE,..."; "": none */
     char *gateway_ports; /* "FIRST-LAST" */

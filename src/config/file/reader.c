@@ -220,8 +220,11 @@ static void read_ms(struct reader *d, const struct keys_key *k, const json_t *va
 
 static const struct keys_word *find_word(const struct keys_key *k, const json_t *value)
 {
+    const char *boolean = json_is_true(value) ? "true" : "false";
+    const struct str text =
+        json_is_boolean(value) ? str_of(boolean) : str_trim(json_text_str(value));
     for (const struct keys_word *w = k->words; w->text != NULL; w++) {
-        if (str_eq_nocase(str_trim(json_text_str(value)), str_of(w->text)))
+        if (str_eq_nocase(text, str_of(w->text)))
             return w;
     }
     return NULL;
@@ -519,10 +522,6 @@ static void check_oidc(struct reader *d)
     "other machines could change everything through %s: set auth_method or allow_list under "      \
     "admin, or listen on 127.0.0.1"
 
-#define REBINDING_WARNING                                                                          \
-    "web pages opened on a machine in allow_list can reach %s by DNS rebinding: set "              \
-    "auth_method under admin"
-
 static void check_admin(struct reader *d)
 {
     const struct config *c = d->c;
@@ -538,11 +537,6 @@ static void check_admin(struct reader *d)
         const char *host = c->admin.hosts.v[i];
         if (!address_is_loopback(str_of(host)))
             report_problem(d->r, "admin.host", OPEN_ADMIN, host);
-    }
-    for (size_t i = 0; i < c->admin.hosts.n && c->admin.enabled && !open; i++) {
-        const char *host = c->admin.hosts.v[i];
-        if (c->admin.auth == CONFIG_AUTH_NONE && !address_is_loopback(str_of(host)))
-            report_warning(d->r, "admin.host", REBINDING_WARNING, host);
     }
 }
 

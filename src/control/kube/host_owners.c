@@ -133,6 +133,9 @@ static const char *guess_order(struct kube_run *t, struct host_owners_claim own,
 static const char *decide(struct kube_run *t, struct host_owners_claim own,
                           struct host_owners_claim wide, const char *pair, json_t *result)
 {
+    /* Only a host that was served has a recorded owner. */
+    if (kube_run_options(t)->protects_wildcards && is_recorded(t, own))
+        return "first";
     const char *name = kube_run_format(t, "%s,%s", pair, wide.host);
     const char *guess = kept_in(t, "guesses", name);
     if (guess[0] == '\0')

@@ -1,5 +1,5 @@
 /* Host owners: an Ingress host belongs to the namespace that had it first, for as long as that has
- * an Ingress for it. With kubernetes.reject_host_takeovers, so does the host of a ListenerSet.
+ * an Ingress for it. With kubernetes.reject_host_takeovers: true, so does the host of a ListenerSet.
  *
  * An Ingress does not show when a rule was added. So the leader records the owners in ConfigMaps in
  * its own namespace, which all pods read. */
@@ -29,7 +29,7 @@ struct host_owners_claim {
 };
 
 /* Returns and records whether own came after the wider claim of another namespace. If only one of
- * them is a recorded owner, that was first. Otherwise the order that this pod saw decides, and then
+ * them is a recorded owner, that was first; with protects_wildcards, own was if both are. Otherwise the order that this pod saw decides, and then
  * the age of their objects. While a needed record is unread, it returns true and records nothing.
  * result is the node's own, and keeps the verdict until its record is written. */
 bool host_owners_is_later(struct kube_run *t, struct host_owners_claim own,

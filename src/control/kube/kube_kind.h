@@ -48,7 +48,8 @@ struct kube_options {
     uint16_t ingress_https_port;
     const char *ingress_certificate; /* "NAMESPACE/NAME" of the default Secret; may be NULL or "" */
     const json_t *ingress_self_signed; /* {cert, key} in place of that Secret; may be NULL */
-    bool rejects_takeovers;            /* also among ListenerSets */
+    bool rejects_takeovers;            /* all of them, also among ListenerSets */
+    bool protects_wildcards; /* rejects new Ingress hosts below a wildcard; served ones stay */
     bool ignores_ssl_passthrough;
     const json_t *ingress_shared_hosts; /* see kubernetes_keys_shared_hosts(); may be NULL */
 };

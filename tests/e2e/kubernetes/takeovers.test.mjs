@@ -55,11 +55,11 @@ before(async () => {
         rule(2020, 'shop/any', undefined), rule(2021, 'blog/named', 'blog.test'), rule(2021, 'blog/longer', undefined, '/login'),
         rule(2020, 'shop/shared', '*.shared.test', '/', { 'dgate.io/share-hosts-with': 'blog' }), rule(2021, 'blog/invited', 'a.shared.test'),
         listenerSet(2021, 'shop', 'set.test', '*.sets.test'), listenerSet(2020, 'blog', 'set.test'));
-    pod = await cluster.startPod();
+    pod = await cluster.startPod({ kubernetes: { reject_host_takeovers: false } });
 });
 after(() => cluster.remove());
 
-test('a takeover is served, with an Event and a finding', async () => {
+test('with false, a takeover is served, with an Event and a finding', async () => {
     assert.deepEqual([await ask('pay.shop.test'), await ask('blog.test'), await ask('x.test', '/login')], ['blog', 'blog', 'blog']);
     await cluster.serves('set', 'blog', pod);
     for (const name of ['below', 'named', 'longer', 'set']) await hasEvent(name, 'HostTakeover');
@@ -69,7 +69,7 @@ test('a takeover is served, with an Event and a finding', async () => {
     await until('the finding ends', async () => (await takers()).length === 3, 30000);
 });
 
-test('the option rejects it, until the other namespace agrees', async () => {
+test('true rejects it, until the other namespace agrees', async () => {
     for (const line of ['* shop', '*.shop.test shop', 'own.shop.test shop', 'pay.shop.test blog']) await isRecorded(line);
     await restartRejecting(() => delayRecord('*.shop.test shop'));
     assert.deepEqual([await ask('pay.shop.test'), await ask('blog.test'), await ask('x.test', '/login')], ['shop', 'shop', 'shop']);
@@ -95,4 +95,13 @@ test('an older object takes nothing by an edit, also on a new pod', async () => 
     for (const line of ['*.first.test blog', 'a.first.test,shop,blog first']) await isRecorded(line);
     await restartRejecting();
     await check();
+});
+
+test('by default, a wildcard keeps its hosts from new rules', async () => {
+    await pod.stop();
+    pod = await cluster.startPod();
+    api.put(rule(2020, 'shop/any', undefined), rule(2010, 'blog/new', 'new.shop.test'), rule(2030, 'blog/free', 'free.test'));
+    await hasEvent('new', 'HostTakeoverRejected');
+    await serves('free.test', 'blog');
+    assert.equal(await ask('new.shop.test'), 'shop');
 });

@@ -114,6 +114,13 @@ static const struct keys_word proxy_protocols[] = {
     {NULL, 0},
 };
 
+static const struct keys_word takeovers[] = {
+    {"wildcards", CONFIG_TAKEOVERS_WILDCARDS},
+    {"true", CONFIG_TAKEOVERS_ALL},
+    {"false", CONFIG_TAKEOVERS_NONE},
+    {NULL, 0},
+};
+
 static const struct keys_word access_logs[] = {
     {"off", CONFIG_ACCESS_LOG_OFF},
     {"text", CONFIG_ACCESS_LOG_TEXT},
@@ -418,7 +425,8 @@ const struct keys_key keys_all[] = {
         .doc = "host names of the admin API, in addition to IP addresses and localhost; web "
                "pages on these hosts may make changes"),
     KEY("admin.allow_modules", LIVE, KEYS_BOOL, admin.allow_modules,
-        .doc = "allow modules to reach the admin API with fetch() and fetchUpstream"),
+        .doc = "allow modules to reach the admin API with fetch() and fetchUpstream; "
+               "without auth_method, they are admins"),
     KEY("admin.read_only", LIVE, KEYS_BOOL, admin.read_only,
         .doc = "reject all changes with 403; init_resources are still applied"),
     KEY("admin.trusted_proxies", LIVE, KEYS_STRINGS, admin.trusted_proxies, .max = MODEL_NAME_MAX,
@@ -430,7 +438,9 @@ const struct keys_key keys_all[] = {
         .doc = "instead of trusted_proxies: trust every peer, and take the client address from "
                "that entry of X-Forwarded-For, counted from the end; 0 or less: the peer address"),
     KEY("admin.auth_method", LIVE, KEYS_WORD, admin.auth, .default_int = CONFIG_AUTH_NONE,
-        .words = auths, .guards = true, .doc = "authentication method"),
+        .words = auths, .guards = true,
+        .doc = "authentication method; with none, only root, the server's user and other machines "
+               "in allow_list need no token"),
     MAP("admin.basic_auth", "settings for auth_method basic"),
     KEY("admin.basic_auth.users", LIVE, KEYS_USERS, admin.users, .guards = true,
         .doc = "admin users, each with username and password; dgate hash-password hashes "
@@ -607,7 +617,7 @@ const struct keys_key keys_all[] = {
     KEY("cluster.token", LIVE, KEYS_STRING, cluster.token, .max = SECRET_BYTES,
         .check = text_checks_cluster_token, .guards = true,
         .doc = "shared secret for joining, at least 16 characters; empty: only nodes on the "
-               "same machine can join"),
+               "same machine and user can join"),
     KEY("cluster.host", LIVE, KEYS_STRING, cluster.host, .default_text = "127.0.0.1",
         .max = HOST_BYTES, .check = text_checks_host,
         .doc = "IP address or host name at which other nodes reach this one"),
@@ -693,9 +703,10 @@ const struct keys_key keys_all[] = {
         .doc =
             "entries HOST=NAMESPACE,NAMESPACE: these namespaces share the Ingress host; HOST may "
             "be *.suffix or *; HOST=*: all namespaces"),
-    KEY("kubernetes.reject_host_takeovers", LIVE, KEYS_BOOL, kubernetes.reject_host_takeovers,
-        .doc = "do not serve an Ingress rule or a ListenerSet's listener that takes requests from "
-               "an earlier one of another namespace; false: only report it"),
+    KEY("kubernetes.reject_host_takeovers", LIVE, KEYS_WORD, kubernetes.reject_host_takeovers,
+        .default_int = CONFIG_TAKEOVERS_WILDCARDS, .words = takeovers,
+        .doc = "do not serve an Ingress host below an earlier wildcard of another namespace; true: "
+               "also protect rules without a host, and ListenerSets; false: only report takeovers"),
     KEY("kubernetes.gateway_ports", LIVE, KEYS_STRING, kubernetes.gateway_ports, .max = NODE_BYTES,
         .default_text = "20000-29999", .check = model_listener_check_range,
         .doc = "ports of the pod behind the ports of the Gateways' Services"),

@@ -58,8 +58,11 @@ static json_t *of_users(void)
 static json_t *of_key_words(const struct keys_key *k)
 {
     json_t *words = json_array();
-    for (const struct keys_word *w = k->words; w->text != NULL; w++)
-        json_push(words, json_string(w->text));
+    for (const struct keys_word *w = k->words; w->text != NULL; w++) {
+        const bool is_true = strcmp(w->text, "true") == 0;
+        json_push(words, is_true || strcmp(w->text, "false") == 0 ? json_boolean(is_true)
+                                                                  : json_string(w->text));
+    }
     return json_pack("{s:o}", "enum", words);
 }
 

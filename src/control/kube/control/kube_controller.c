@@ -338,7 +338,8 @@ static struct kube_options options_of(const struct kube_controller *c)
         .ingress_http_port = (uint16_t)k->ingress_http_port,
         .ingress_https_port = (uint16_t)k->ingress_https_port,
         .ingress_certificate = k->ingress_default_certificate,
-        .rejects_takeovers = k->reject_host_takeovers,
+        .rejects_takeovers = k->reject_host_takeovers == CONFIG_TAKEOVERS_ALL,
+        .protects_wildcards = k->reject_host_takeovers == CONFIG_TAKEOVERS_WILDCARDS,
         .ignores_ssl_passthrough = !k->ingress_ssl_passthrough,
         .ingress_shared_hosts = hold(c, kubernetes_keys_shared_hosts(k)),
     };

@@ -68,27 +68,34 @@ static bool has_consent(struct kube_run *t, const json_t *wide, const char *ns)
 {
     json_t *of_host = kube_run_hold(t, json_object());
     host_owners_add_guests(t, kube_run_key(t).name, NULL, json_path_text(wide, "ns"), of_host);
-    return json_path_is(wide, "ns", ns) || host_owners_has_guest(wide, ns) ||
-           host_owners_has_guest(of_host, ns);
+    return host_owners_has_guest(wide, ns) || host_owners_has_guest(of_host, ns);
 }
 
-static json_t *new_taker(struct kube_run *t, const json_t *claim, const json_t *wide,
-                         json_t *result)
+/* Returns true if the rules of claim are rejected without consent. */
+static bool needs_consent(struct kube_run *t, const json_t *claim, const json_t *wide,
+                          json_t *result)
 {
-    const char *host = kube_run_key(t).name;
-    const struct host_owners_claim own = {host, json_path_text(claim, "ns"),
+    const struct kube_options *o = kube_run_options(t);
+    const struct host_owners_claim own = {kube_run_key(t).name, json_path_text(claim, "ns"),
                                           json_path_text(claim, "age")};
     const struct host_owners_claim other = {
         json_path_text(wide, "host"), json_path_text(wide, "ns"), json_path_text(wide, "age")};
-    const bool is_rejected = kube_run_options(t)->rejects_takeovers &&
-                             (host[0] == '\0' || host_owners_is_later(t, own, other, result));
+    const bool is_protected =
+        o->rejects_takeovers || (o->protects_wildcards && strcmp(other.host, NO_HOST) != 0);
+    return is_protected && (own.host[0] == '\0' || host_owners_is_later(t, own, other, result));
+}
+
+static json_t *new_taker(struct kube_run *t, const char *ns, const json_t *wide, bool is_rejected)
+{
+    const char *host = kube_run_key(t).name;
+    const char *wide_host = json_path_text(wide, "host");
     const char *subject = host[0] != '\0' ? host : "a rule without a host";
     const char *verb = host[0] != '\0' ? "takes" : "can take";
     json_t *message = json_sprintf(
         "%s %s requests from %s of namespace %s, which can add %s to dgate.io/share-hosts-with",
         subject, is_rejected ? "is not served: it would take" : verb,
-        strcmp(other.host, NO_HOST) != 0 ? other.host : "the rules without a host", other.ns,
-        own.ns);
+        strcmp(wide_host, NO_HOST) != 0 ? wide_host : "the rules without a host",
+        json_path_text(wide, "ns"), ns);
     return json_pack("{s:o, s:b}", "message", message, "isRejected", is_rejected);
 }
 
@@ -106,8 +113,12 @@ const json_t *ingress_takeover_check(struct kube_run *t, const json_t *claims, j
     json_t *kept = kube_run_hold(t, json_array());
     json_each (claim, suspects) {
         const char *ns = json_path_text(claim, "ns");
-        if (json_object_get(takers, ns) == NULL && !has_consent(t, wide, ns))
-            json_put(takers, ns, new_taker(t, claim, wide, result));
+        if (json_object_get(takers, ns) != NULL || json_path_is(wide, "ns", ns))
+            continue;
+        if (!has_consent(t, wide, ns))
+            json_put(takers, ns, new_taker(t, ns, wide, needs_consent(t, claim, wide, result)));
+        else if (kube_run_options(t)->protects_wildcards)
+            (void)needs_consent(t, claim, wide, result); /* records it, for when the consent ends */
     }
     json_each (claim, claims) {
         const json_t *taker = json_object_get(takers, json_path_text(claim, "ns"));

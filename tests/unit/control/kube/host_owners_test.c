@@ -37,13 +37,12 @@ static const char *record_name(unsigned index, char name[NAME_SIZE])
     return name;
 }
 
-static void start_rejecting_pod(struct cluster *c)
+static void start_pod(struct cluster *c)
 {
     const char *id = NULL;
     json_t *object = NULL;
     kube_state_destroy(c->state);
     (void)json_object_clear(c->resources);
-    c->options.rejects_takeovers = true;
     c->state = kube_state_create(&c->options);
     json_object_foreach(c->objects, id, object)
     {
@@ -51,6 +50,12 @@ static void start_rejecting_pod(struct cluster *c)
         assert_true(cluster_key_of(object, &key));
         kube_state_put(c->state, key.kind, object);
     }
+}
+
+static void start_rejecting_pod(struct cluster *c)
+{
+    c->options.rejects_takeovers = true;
+    start_pod(c);
 }
 
 /* The fetches of one record fail for a while: from the pod's start, or after its first run. */
@@ -196,6 +201,50 @@ static void test_an_unread_record_does_not_stop_the_others(void **state)
     cluster_finish(&c);
 }
 
+static void start_default_pod(struct cluster *c)
+{
+    c->options.protects_wildcards = true;
+    start_pod(c);
+}
+
+static void test_by_default_served_hosts_stay_and_new_ones_are_rejected(void **state)
+{
+    static const struct history rows[] = {
+        {false, WIDE_INGRESS INGRESS("blog", "3", "a.b.test"), "[]", ROUTE "{}"},
+        {false, WIDE_INGRESS, INGRESS("blog", "1", "a.b.test"), ROUTE "null"},
+        {false, INGRESS("shop", "1", ""), INGRESS("blog", "3", "a.b.test"), ROUTE "{}"},
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct cluster c;
+        fixture_init(&c);
+        cluster_apply(&c, rows[i].before);
+        start_default_pod(&c);
+        cluster_settle(&c);
+        cluster_apply(&c, rows[i].after);
+        assert_true(cluster_matches(&c, rows[i].expected));
+        start_default_pod(&c);
+        cluster_settle(&c);
+        assert_true(cluster_matches(&c, rows[i].expected));
+        cluster_finish(&c);
+    }
+}
+
+static void test_by_default_a_guest_leaves_when_the_consent_ends(void **state)
+{
+    struct cluster c;
+    (void)state;
+    fixture_init(&c);
+    start_default_pod(&c);
+    cluster_apply(
+        &c, NAMED("i, annotations: {dgate.io/share-hosts-with: blog}", "shop", "2", "*.b.test"));
+    cluster_apply(&c, INGRESS("blog", "1", "a.b.test"));
+    assert_true(cluster_matches(&c, ROUTE "{}"));
+    cluster_apply(&c, WIDE_INGRESS);
+    assert_true(cluster_matches(&c, ROUTE "null"));
+    cluster_finish(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -206,6 +255,8 @@ int main(void)
         cmocka_unit_test(test_a_lost_write_keeps_the_earlier_host),
         cmocka_unit_test(test_an_unread_record_admits_no_takeover),
         cmocka_unit_test(test_an_unread_record_does_not_stop_the_others),
+        cmocka_unit_test(test_by_default_served_hosts_stay_and_new_ones_are_rejected),
+        cmocka_unit_test(test_by_default_a_guest_leaves_when_the_consent_ends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -175,6 +175,7 @@ static void run_class(struct preview *p, const json_t *ingresses)
         .ingress_class = "dgate",
         .ingress_http_port = 80,
         .ingress_https_port = 443,
+        .protects_wildcards = true,
     };
     struct kube_state *s = kube_state_create(&options);
     put_services(p, s, ingresses);

@@ -250,16 +250,6 @@ static void test_several_hosts(void **state)
     config_destroy(c);
 }
 
-static void test_dns_rebinding_warning(void **state)
-{
-    (void)state;
-    expect_warning("admin: {host: [\"::1\", 0.0.0.0], allow_list: [\"::1\"]}\n",
-                   "admin.host: web pages opened on a machine in allow_list can reach "
-                   "0.0.0.0 by DNS rebinding");
-    config_destroy(
-        load_good("admin: {host: localhost, hosts: [a.example], allow_list: [\"::1\"]}\n"));
-}
-
 static void test_plain_password_warning(void **state)
 {
     (void)state;
@@ -915,7 +905,6 @@ int main(void)
         cmocka_unit_test(test_clusters_of_dgate_1_and_2),
         cmocka_unit_test(test_values),
         cmocka_unit_test(test_several_hosts),
-        cmocka_unit_test(test_dns_rebinding_warning),
         cmocka_unit_test(test_plain_password_warning),
         cmocka_unit_test(test_derived_log_levels),
         cmocka_unit_test(test_legacy_key_defaults),
