@@ -36,6 +36,7 @@ proxy:
         modules: [hello]
 
 # The admin API listens on loopback only. For another address, set auth_method or allow_list.
+# Without auth_method, use "sudo dgate", or a token: sudo dgate token create NAME roles='*:admin'
 admin:
   host: 127.0.0.1
   port: 9080

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { logIn, message } from './api.js';
+import { logIn, message, whoAmI } from './api.js';
 import { clearLists } from './lists.js';
 import { encode } from './format.js';
 import { readSso, ssoError, startSso, type Sso } from './sso.js';
@@ -28,6 +28,13 @@ export function LogIn() {
     const [method, setMethod] = useState<'password' | 'key'>('password');
     const [error, setError] = useState('');
     const [busy, setBusy] = useState(false);
+    const show = (e: unknown): void => setError(message(e).replace(/^unauthorized: /, ''));
+    // Without a login method, the server says how to get a token.
+    useEffect(() => void whoAmI().catch(e => {
+        if (e.code !== 'token_required') return;
+        setMethod('key');
+        show(e);
+    }), []);
     const submit = async (event: SubmitEvent) => {
         event.preventDefault();
         const form = new FormData(event.target as HTMLFormElement);
@@ -38,7 +45,7 @@ export function LogIn() {
         try {
             await logIn(method === 'key' ? `Bearer ${text('key').trim()}` : `Basic ${encode(`${text('user')}:${text('password')}`)}`);
         } catch (e) {
-            setError(message(e).replace(/^unauthorized: /, ''));
+            show(e);
             setBusy(false);
         }
     };

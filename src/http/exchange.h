@@ -121,10 +121,19 @@ struct exchange_impl {
     bool (*may_be_stale)(const struct exchange *x); /* may be NULL */
 };
 
+/* Who is at the other end of a connection; see http_server_options.checks_user. */
+enum exchange_user {
+    EXCHANGE_USER_UNCHECKED, /* also a peer on another machine */
+    EXCHANGE_USER_OWN,       /* root, or the user of this process */
+    EXCHANGE_USER_OTHER,
+    EXCHANGE_USER_UNKNOWN, /* on this machine, but the kernel does not name the user */
+};
+
 /* The peer's numeric address and port. The address is "" for an in-memory exchange. */
 struct exchange_peer {
     char address[48];
     uint16_t port;
+    uint8_t user; /* enum exchange_user */
 };
 
 /* The public part, embedded by implementations. Owners may read every member, but set only events,

@@ -9,7 +9,7 @@ static const struct ip_address ANY_4 = {{[10] = 0xff, [11] = 0xff}};
 static const struct ip_address ANY_6;
 static const struct ip_address LOOPBACK_4 = {{[10] = 0xff, [11] = 0xff, [12] = 127, [15] = 1}};
 static const struct ip_address LOOPBACK_6 = {{[15] = 1}};
-enum { LOOPBACK_4_BITS = 96 + 8 };
+enum { IPV4_AT = 12 }; /* in a mapped address */
 
 static bool same(const struct ip_address *a, const struct ip_address *b)
 {
@@ -38,27 +38,42 @@ static uint16_t port_of(const struct sockaddr *a)
     return 0;
 }
 
-/* An address is local if the kernel picks it as the source address for itself. No packet is
- * sent. */
-static bool is_local(const struct sockaddr *to, const struct ip_address *ip)
+/* The kernel picks a local address as the source address for itself. No packet is sent. */
+static bool is_own_source(int fd, const struct sockaddr *to, const struct ip_address *ip)
 {
-    static const struct ip_address_cidr loopback = {{{[10] = 0xff, [11] = 0xff, [12] = 127}},
-                                                    LOOPBACK_4_BITS};
-    if (ip_address_in_cidr(ip, &loopback) || same(ip, &LOOPBACK_6))
-        return true;
     struct sockaddr_storage from = {0};
     struct ip_address source;
     socklen_t len = sizeof(from);
     const socklen_t size =
         to->sa_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
+    return connect(fd, to, size) == 0 &&
+           getsockname(fd, (struct sockaddr *)(void *)&from, &len) == 0 &&
+           ip_address_from_sockaddr((const struct sockaddr *)(const void *)&from, &source) &&
+           same(&source, ip);
+}
+
+/* For a secondary IPv4 address, the source is the primary one. But only a local address selects an
+ * interface for multicast. Workers may not call bind(), which would tell too. */
+static bool selects_interface(int fd, const struct ip_address *ip)
+{
+    return memcmp(ip->bytes, ANY_4.bytes, IPV4_AT) == 0 &&
+           setsockopt(fd, IPPROTO_IP, IP_MULTICAST_IF, ip->bytes + IPV4_AT,
+                      sizeof(struct in_addr)) == 0;
+}
+
+bool protected_listener_is_local(const struct sockaddr *to)
+{
+    struct ip_address ip;
+    if (!ip_address_from_sockaddr(to, &ip))
+        return false;
+    if (ip_address_is_loopback(&ip) || same(&ip, &ANY_4) || same(&ip, &ANY_6))
+        return true;
     const int fd = socket(to->sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    const bool found =
-        fd >= 0 && connect(fd, to, size) == 0 &&
-        getsockname(fd, (struct sockaddr *)(void *)&from, &len) == 0 &&
-        ip_address_from_sockaddr((const struct sockaddr *)(const void *)&from, &source);
-    if (fd >= 0)
-        (void)close(fd);
-    return found && same(&source, ip);
+    if (fd < 0)
+        return true;
+    const bool is_local = selects_interface(fd, &ip) || is_own_source(fd, to, &ip);
+    (void)close(fd);
+    return is_local;
 }
 
 bool protected_listener_matches(const struct protected_listener *l, const struct sockaddr *to)
@@ -72,7 +87,8 @@ bool protected_listener_matches(const struct protected_listener *l, const struct
         ip = LOOPBACK_4;
     else if (same(&ip, &ANY_6))
         ip = LOOPBACK_6;
-    return l->is_wildcard ? is_local(to, &ip) : ip_address_in_list(&ip, &l->addresses);
+    return l->is_wildcard ? protected_listener_is_local(to)
+                          : ip_address_in_list(&ip, &l->addresses);
 }
 
 const char *protected_listener_deny_reason(const struct protected_listener *l,

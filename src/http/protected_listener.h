@@ -10,6 +10,9 @@ struct sockaddr;
 /* The default reason for denying a connection. */
 #define PROTECTED_LISTENER_DENY_REASON "the admin API of this gateway (admin.allow_modules)"
 
+/* The reason for denying a service, whose connection would count as that of the server's user. */
+#define PROTECTED_LISTENER_NO_LOGIN_REASON "the admin API of this gateway (admin.auth_method)"
+
 /* A zeroed struct matches nothing. */
 struct protected_listener {
     uint16_t port;
@@ -24,6 +27,9 @@ struct protected_listener {
 /* Adds a bound address. An unspecified address or a host name stands for all local addresses. */
 void protected_listener_add(struct protected_listener *l, struct str host);
 void protected_listener_finish(struct protected_listener *l);
+
+/* Returns true for an address of this machine, and if there is no descriptor to find out. */
+bool protected_listener_is_local(const struct sockaddr *to);
 
 /* Returns true if a connection to that address and port would reach the listener. */
 bool protected_listener_matches(const struct protected_listener *l, const struct sockaddr *to);

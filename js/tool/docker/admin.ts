@@ -15,7 +15,6 @@ export class Rejection extends Outage {
 
 interface Caller {
     author: string;
-    authenticated: boolean;
     roles: Record<string, string>;
 }
 
@@ -40,9 +39,8 @@ export class Admin {
     /** Only a role that ends at the namespace keeps labels from the hosts and services of others. */
     login(): void {
         if (this.tokenName !== undefined) return;
-        const { author, authenticated, roles } = this.#request<Caller>("GET", "whoami");
+        const { author, roles } = this.#request<Caller>("GET", "whoami");
         const wanted = { [this.namespace]: "editor" };
-        if (!authenticated) throw new Outage("the admin API is open to every caller: set admin.auth_method in the server's file");
         if (author.startsWith("token:") && JSON.stringify(roles) === JSON.stringify(wanted)) {
             this.tokenName = author.slice("token:".length);
             return;

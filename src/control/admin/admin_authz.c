@@ -101,13 +101,18 @@ bool admin_authz_can_list(const struct admin_request *rq, struct str key)
            roles_allow(rq->roles, &ref, ROLES_READ);
 }
 
+bool admin_authz_is_authenticated(const struct admin_request *rq)
+{
+    return rq->admin->has_auth || rq->author.len > 0;
+}
+
 void admin_authz_whoami(struct admin_request *rq)
 {
     if (!admin_request_allow_params(rq, 0))
         return;
     json_t *roles = rq->roles != NULL ? json_incref(rq->roles) : json_pack("{s:s}", "*", "admin");
     json_t *me = json_pack("{s:o, s:b, s:o}", "author", json_text_string(rq->author),
-                           "authenticated", (int)rq->admin->has_auth, "roles", roles);
+                           "authenticated", (int)admin_authz_is_authenticated(rq), "roles", roles);
     if (rq->admin->options.read_only)
         json_put_bool(me, "readOnly", true);
     if (rq->admin->options.changes_state)

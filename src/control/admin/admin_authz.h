@@ -54,4 +54,7 @@ bool admin_authz_can_list(const struct admin_request *rq, struct str key);
 /* Responds with the caller's name and roles. */
 void admin_authz_whoami(struct admin_request *rq);
 
+/* Returns false for a caller that an API without a login has admitted without a credential. */
+bool admin_authz_is_authenticated(const struct admin_request *rq);
+
 #endif

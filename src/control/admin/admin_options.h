@@ -169,9 +169,10 @@ struct admin_options {
     bool changes_state; /* with read_only: except those of the shared state and its cluster */
     /* Host names of the API besides IP addresses and localhost. Borrowed; may be NULL. */
     const struct model_strings *host_names;
-    bool default_namespace;         /* an omitted namespace means "default" */
-    size_t body_max;                /* maximum request body size in bytes; larger ones get 413 */
-    const char *version;            /* copied */
+    bool has_tls;           /* other machines must use it, except for health checks and joins */
+    bool default_namespace; /* an omitted namespace means "default" */
+    size_t body_max;        /* maximum request body size in bytes; larger ones get 413 */
+    const char *version;    /* copied */
     json_t *(*config_schema)(void); /* returns a new JSON Schema of the configuration */
     uint16_t proxy_port;            /* 0: none */
     uint16_t proxy_tls_port;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "config/model/roles.h"
+#include "control/admin/admin_authz.h"
 #include "control/admin/admin_request.h"
 #include "control/admin/admin_response.h"
 #include "core/base/mem.h"
@@ -54,7 +55,7 @@ void admin_quota_finish(struct admin_quota *q)
 
 static enum admin_quota_class class_of(const struct admin_request *rq)
 {
-    if (!rq->admin->has_auth)
+    if (!admin_authz_is_authenticated(rq))
         return ADMIN_QUOTA_OPEN;
     if (roles_everywhere(rq->roles) == ROLES_ADMIN)
         return ADMIN_QUOTA_ADMIN;

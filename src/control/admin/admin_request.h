@@ -28,7 +28,7 @@ struct admin {
     const struct admin_auth_config *auth; /* owned by authn */
     /* Returns true if the query parameter of this name carries a key. */
     bool (*is_key_param)(const struct admin_auth_config *auth, struct str name);
-    bool has_auth;                        /* callers must authenticate */
+    bool has_auth;                        /* every caller needs a credential */
     struct admin_account_cache *accounts; /* NULL without a store */
     struct admin_stats_history *history;  /* NULL: statistics are disabled */
     struct change_index *log_index;       /* index of the change log */
@@ -145,7 +145,7 @@ struct admin_request {
     struct admin_login *login; /* the login in progress, or NULL */
     struct change_idempotency idempotency; /* an empty name: no Idempotency-Key */
     admin_request_fn run_if_new;           /* the handler to run if the key is new */
-    bool is_local;                         /* received on a loopback listener */
+    bool is_monitoring;                    /* for a health check or the metrics */
     struct admin_list *list;               /* the list being sent, or NULL */
     struct admin_events *events;           /* the event stream, or NULL */
     json_t *patch;                         /* the body of a PATCH, or NULL; owned */

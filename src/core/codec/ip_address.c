@@ -161,6 +161,14 @@ static bool v4_is_private(const uint8_t *bytes)
     return in_ranges(bytes, ranges, ARRAY_LEN(ranges));
 }
 
+bool ip_address_is_loopback(const struct ip_address *a)
+{
+    static const struct ip_address v6 = {{[15] = 1}};
+    return memcmp(a->bytes, v4_prefix, sizeof(v4_prefix)) == 0
+               ? a->bytes[sizeof(v4_prefix)] == 127
+               : memcmp(a->bytes, v6.bytes, sizeof(v6.bytes)) == 0;
+}
+
 bool ip_address_is_private(const struct ip_address *a)
 {
     static const struct range ranges[] = {

@@ -55,6 +55,9 @@ struct ip_address ip_address_client_key(struct str text);
 enum { IP_ADDRESS_TEXT_SIZE = 46 };
 struct str ip_address_text(const struct ip_address *a, char ret[IP_ADDRESS_TEXT_SIZE]);
 
+/* Returns true for 127.0.0.0/8 and ::1. */
+bool ip_address_is_loopback(const struct ip_address *a);
+
 /* Returns true if a is not a public internet address: unspecified, loopback, private, unique local,
  * link-local (which includes cloud metadata services), shared (CGNAT) or multicast (RFC 6890). This
  * includes NAT64 and 6to4 addresses that embed such an IPv4 address (RFC 6052, RFC 3056). */

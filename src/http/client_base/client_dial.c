@@ -106,6 +106,8 @@ static void record_failure(struct client_dial *d, uint32_t i, const char *reason
 {
     char address[RESOLVER_TEXT_SIZE];
     d->end.error = 0;
+    if (str_ends(str_of(d->detail), STR(PROTECTED_LISTENER_NO_LOGIN_REASON)))
+        return; /* that names the fix; another address of "localhost" is only refused */
     if (socket_path_is_host(d->target.host)) {
         (void)snprintf(d->detail, sizeof(d->detail), "%.*s: %s", STR_ARG(d->target.host), reason);
         return;

@@ -14,10 +14,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "core/base/mem.h"
 #include "core/codec/proxy_protocol.h"
 #include "core/io/loop.h"
+#include "core/io/peer_user.h"
+#include "http/protected_listener.h"
 #include "http/server/h2_receive.h"
 #include "http/server/h2_server.h"
 #include "http/server/proxy_header_log.h"
@@ -110,6 +113,15 @@ static void set_peer(struct http_conn *c, const struct sockaddr *address)
         peer->port = ntohs(in6->sin6_port);
     }
     c->peer_known = true;
+}
+
+static enum exchange_user user_of(int fd, const struct sockaddr *peer)
+{
+    uid_t user = 0;
+    if (peer_user_find(fd, &user))
+        return user == 0 || user == geteuid() ? EXCHANGE_USER_OWN : EXCHANGE_USER_OTHER;
+    return peer == NULL || protected_listener_is_local(peer) ? EXCHANGE_USER_UNKNOWN
+                                                             : EXCHANGE_USER_UNCHECKED;
 }
 
 void http_conn_ensure_peer(struct http_conn *c)
@@ -501,6 +513,8 @@ void http_conn_open(struct http_server_shared *shared, int fd, const struct sock
     }
     if (peer != NULL)
         set_peer(c, peer);
+    if (shared->options->checks_user)
+        c->peer.user = (uint8_t)user_of(fd, peer);
     if (expects_proxy_header(c)) {
         c->step = HTTP_CONN_PREFACE;
         http_conn_set_wait(c, HTTP_CONN_WAIT_REQUEST, shared->options->header_timeout_ms);

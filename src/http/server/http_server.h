@@ -45,6 +45,9 @@ struct http_server_options {
     /* Delay before probing a half-closed client (docs/internals/design/http.md). 0: a
      * half-close counts as a disconnect. */
     uint64_t half_close_probe_ms;
+    /* Sets exchange_peer.user for peers on this machine. Costs ten system calls per connection, which
+     * the sandbox forbids. */
+    bool checks_user;
     struct http_server_gate gate; /* a NULL enter disables it */
     /* Require a PROXY header within header_timeout_ms, or close the connection. Its source address
      * becomes the peer. */

@@ -32,6 +32,21 @@ static void add_hosts(struct protected_listener *listener, const struct model_st
         protected_listener_add(listener, str_of(hosts->v[i]));
 }
 
+static void init_for_services(struct listener_guard *g, const struct launch *l)
+{
+    const struct config *c = l->config;
+    const bool has_login = c->admin.auth != CONFIG_AUTH_NONE;
+    struct protected_listener *admin = &g->for_services;
+    /* On Kubernetes, tenants choose the endpoints, and a backup has the TLS keys of all Gateways. */
+    if (c->admin.enabled && (!has_login || (c->kubernetes.enabled && !c->admin.allow_modules))) {
+        admin->port = (uint16_t)l->admin_port;
+        admin->tls_port = c->admin.tls.enabled ? (uint16_t)l->admin_tls_port : 0;
+    }
+    admin->reason = has_login || c->kubernetes.enabled ? NULL : PROTECTED_LISTENER_NO_LOGIN_REASON;
+    admin->next = has_login || c->kubernetes.enabled ? &g->metrics : NULL;
+    add_hosts(admin, &c->admin.hosts);
+}
+
 void listener_guard_init(struct listener_guard *g, const struct launch *l)
 {
     const struct ports p = closed_ports(l);
@@ -39,11 +54,8 @@ void listener_guard_init(struct listener_guard *g, const struct launch *l)
         .admin = {.port = p.admin, .tls_port = p.admin_tls, .next = &g->metrics},
         .metrics = {.port = p.metrics,
                     .reason = "the metrics of this gateway (admin.health_metrics)"},
-        .for_services = l->config->admin.auth != CONFIG_AUTH_NONE ? &g->metrics : NULL,
     };
-    /* Tenants choose the endpoints there, and a backup has the TLS keys of all Gateways. */
-    if (l->config->kubernetes.enabled)
-        g->for_services = &g->admin;
+    init_for_services(g, l);
     add_hosts(&g->admin, &l->config->admin.hosts);
     add_hosts(&g->metrics, config_health_hosts(l->config));
 }
@@ -52,6 +64,7 @@ void listener_guard_finish(struct listener_guard *g)
 {
     protected_listener_finish(&g->admin);
     protected_listener_finish(&g->metrics);
+    protected_listener_finish(&g->for_services);
 }
 
 static void list_hosts(json_t *list, const struct model_strings *hosts, uint16_t port)

@@ -46,17 +46,15 @@ test('on loopback, Host must be an address, localhost or a configured name', asy
     }
 });
 
-test('with a password any Host is accepted, and other addresses without one log a warning', async () => {
+test('with a password any Host is accepted, and without one on no address', async () => {
     const users = [{ username: 'ann', password: 'x' }];
     await withGateway({ workers: 1, admin: { auth_method: 'basic', basic_auth: { users } } }, async (other) => {
         const headers = { Host: 'admin.internal', Authorization: `Basic ${Buffer.from('ann:x').toString('base64')}` };
         assert.equal((await other.admin('GET', '/api/v1/namespace', undefined, { headers })).status, 200);
         assert.equal((await other.admin('PUT', '/api/v1/namespace/n', '{}', { headers: { ...headers, Origin: 'http://evil.example' } })).status, 403);
-        assert.doesNotMatch(other.log, /by DNS rebinding/);
     });
     await withGateway({ workers: 1, admin: { host: '0.0.0.0', allow_list: ['127.0.0.1'] } }, async (other) => {
-        assert.equal((await other.admin('GET', '/api/v1/namespace', undefined, { headers: { Host: 'admin.internal' } })).status, 200);
-        await other.logged(/warn .*admin\.host.*0\.0\.0\.0 by DNS rebinding/);
+        assert.equal((await other.admin('GET', '/api/v1/namespace', undefined, { headers: { Host: 'admin.internal' } })).status, 403);
     });
 });
 

@@ -439,13 +439,13 @@ test('the console shows why a container has no route, and the container of each 
     await close(page);
 });
 
-test('it rejects an open admin API, and an unknown kind of DOCKER_HOST', async () => {
+test('it rejects an unknown kind of DOCKER_HOST, and uses a token also without a login', async () => {
     const { status, stderr } = await dgate(gateway.dir, ['docker', '--admin', gateway.adminUrl], { env: { DOCKER_HOST: docker.host.replace(/^\w+/, 'ssh') } });
     assert.deepEqual([status, /unix:..PATH/.test(stderr)], [2, true]);
     await provider.stop();
-    await withGateway({ workers: 1 }, async (open) => {
+    await withGateway({ workers: 1, namespaces: [{ name: 'docker' }] }, async (open) => {
         provider = startProvider(docker, open);
-        await eventually('it says why', () => provider.log.includes('set admin.auth_method'));
+        await eventually('the token is used', async () => (await open.admin('GET', '/api/v1/token/docker:docker')).json.data?.lastUsedAt);
     });
 });
 

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { freePort, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { withTeams } from '../lib/teams.mjs';
 
 // Returns the result of a module's fetch() of url.
 async function send(gateway, url, options = '{}') {
@@ -46,20 +47,29 @@ test('every address of the admin API is blocked', () =>
             assert.match((await send(gateway, `http://${host}:${gateway.adminPort}/`)).text, REFUSED, host);
     }));
 
-test('other ports and services are unaffected', () =>
-    withUpstream((req, res) => res.end('other'), (url) => withGateway({ workers: 1 }, async (gateway) => {
-        assert.equal((await send(gateway, url)).text, 'other');
-        await gateway.put('service', { name: 'admin', urls: [gateway.adminUrl] });
-        await gateway.put('route', { name: 'admin', paths: ['/api/**'], methods: ['*'], service: 'admin' });
-        assert.equal((await gateway.proxy('/api/v1/namespace')).status, 200);
-        await gateway.module('chooser', `export const fetchUpstream = () => "${gateway.adminUrl}";`);
-        await gateway.put('route', { name: 'admin', paths: ['/api/**'], methods: ['*'], service: 'admin', modules: ['chooser'] });
-        assert.equal((await gateway.proxy('/api/v1/namespace')).status, 502);
-    })));
+test('other ports are unaffected, and so are services if there is a login', () =>
+    withUpstream((req, res) => res.end('other'), async (url) => {
+        await withGateway({ workers: 1 }, async (gateway) => assert.equal((await send(gateway, url)).text, 'other'));
+        await withTeams({ viewer: '*:viewer' }, {}, async ({ gateway, headers, ok }) => {
+            const status = async () => (await gateway.proxy('/api/v1/namespace', { headers: headers.viewer })).status;
+            await ok('root', 'PUT', 'service/admin', { urls: [gateway.adminUrl] });
+            await ok('root', 'PUT', 'route/admin', { paths: ['/api/**'], service: 'admin' });
+            assert.equal(await status(), 200);
+            await ok('root', 'PUT', 'module/chooser', { payloadRaw: `export const fetchUpstream = () => "${gateway.adminUrl}";` });
+            await ok('root', 'PATCH', 'route/admin', { modules: ['chooser'] });
+            assert.equal(await status(), 502);
+        });
+    }));
 
-test('admin.allow_modules allows access', async () => {
+test('admin.allow_modules allows access to modules, and not to services', async () => {
     const port = await freePort();
     await withGateway({ workers: 1, admin: { port, allow_modules: true } }, async (gateway) => {
         assert.equal((await send(gateway, `${gateway.adminUrl}/api/v1/namespace`, write)).status, 201);
+        await gateway.put('service', { name: 'admin', urls: [gateway.adminUrl] });
+        await gateway.put('route', { name: 'admin', paths: ['/api/**'], service: 'admin' });
+        assert.equal((await gateway.proxy('/api/v1/namespace')).status, 502);
+        await gateway.module('chooser', `export const fetchUpstream = () => "${gateway.adminUrl}";`);
+        await gateway.put('route', { name: 'admin', paths: ['/api/**'], service: 'admin', modules: ['chooser'] });
+        assert.equal((await gateway.proxy('/api/v1/namespace')).status, 200);
     });
 });

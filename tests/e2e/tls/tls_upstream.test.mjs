@@ -185,7 +185,7 @@ test('a response that ends without close_notify is not treated as complete', asy
 test('a non-TLS server or an aborted handshake is an upstream failure', async () => {
     await withSecure({ minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' }, (req, res) => res.end(), async (server, port) => {
         await withGateway({ workers: 1 }, async (gateway) => {
-            await routeTo(gateway, `https://127.0.0.1:${gateway.adminPort}`);
+            await routeTo(gateway, `https://127.0.0.1:${gateway.proxyPort}`);
             assert.equal((await gateway.proxy('/')).status, 502);
             await gateway.logged(/TLS handshake failed: (wrong version number|packet length)/);
             await routeTo(gateway, `https://localhost:${port}`, { connectTimeout: '5s' });

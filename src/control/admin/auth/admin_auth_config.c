@@ -194,7 +194,7 @@ void admin_auth_config_read_claim(const struct admin_auth_config *a, const struc
         read_key(a, fs, query, ret);
     if (ret->type == ADMIN_AUTH_CONFIG_NO_CREDENTIAL)
         read_authorization(fs, ret);
-    if (a->method == ADMIN_AUTH_CONFIG_BASIC && ret->type == ADMIN_AUTH_CONFIG_NO_CREDENTIAL)
+    if (a->method != ADMIN_AUTH_CONFIG_KEY && ret->type == ADMIN_AUTH_CONFIG_NO_CREDENTIAL)
         read_key(a, fs, query, ret);
 }
 
@@ -272,6 +272,8 @@ bool admin_auth_config_is_key_param(const struct admin_auth_config *a, struct st
 
 struct str admin_auth_config_challenge(const struct admin_auth_config *a)
 {
+    if (a->method == ADMIN_AUTH_CONFIG_NONE)
+        return STR("Bearer realm=\"Access to DGate Admin API\"");
     if (a->method == ADMIN_AUTH_CONFIG_KEY) /* not a registered scheme, but in common use */
         return STR("Key realm=\"Access to DGate Admin API\"");
     return STR("Basic realm=\"Access to DGate Admin API\", charset=\"UTF-8\"");

@@ -13,7 +13,7 @@ struct exchange;
 struct admin_auth_config *admin_auth_config_create(const struct admin_auth_config_options *options);
 void admin_auth_config_destroy(struct admin_auth_config *a);
 
-/* Returns true if callers must authenticate. */
+/* Returns true if the API has a login: every caller needs a credential. */
 bool admin_auth_config_is_enabled(const struct admin_auth_config *a);
 
 /* Return the client address, which may come from X-Forwarded-For, and whether the allow list admits

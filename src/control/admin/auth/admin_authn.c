@@ -195,8 +195,6 @@ bool admin_authn_identify(struct admin_request *rq, struct admin_sessions_info *
     const size_t mark = str_index(target, '?', 0);
     struct admin_auth_config_claim claim;
     struct identity caller = {0};
-    if (!admin_auth_config_is_enabled(authn->auth))
-        return false;
     admin_auth_config_read_claim(authn->auth, rq->x,
                                  str_skip(target, mark < target.len ? mark + 1 : mark), &claim);
     const bool ok = claim.type != ADMIN_AUTH_CONFIG_NO_CREDENTIAL && find(authn, &claim, &caller) &&
@@ -307,6 +305,43 @@ static void admit_by_sso(struct admin_request *rq, admin_request_fn admitted)
                                     .expires_ms = session.expires_ms};
     admit(rq, &caller, admitted);
     admin_sso_sessions_info_finish(&session);
+}
+
+/* Returns true if an API without a login admits the caller by its connection. Callers on other
+ * machines are in the allow list, without which the API listens only on loopback. */
+static bool needs_no_credential(const struct admin_request *rq)
+{
+    const uint8_t user = rq->x->peer.user;
+    return !rq->admin->has_auth &&
+           (user == EXCHANGE_USER_OWN || user == EXCHANGE_USER_UNCHECKED || rq->is_monitoring);
+}
+
+/* Handles a request without a credential or a local session. */
+static void admit_anonymous(struct admin_request *rq, admin_request_fn admitted)
+{
+    if (rq->admin->has_auth) {
+        admit_by_sso(rq, admitted);
+    } else if (needs_no_credential(rq)) {
+        admitted(rq);
+    } else if (rq->x->peer.user == EXCHANGE_USER_OTHER) {
+        reject(rq, ADMIN_CODE_TOKEN_REQUIRED,
+               "only root and the server's user need no token: use sudo, or get a token with "
+               "\"sudo dgate token create NAME roles='*:admin'\"");
+    } else {
+        reject(rq, ADMIN_CODE_TOKEN_REQUIRED,
+               "the kernel does not name the user of this connection (sock_diag): send a token, "
+               "or set admin.auth_method");
+    }
+}
+
+/* Returns true for a credential that is not for this API, from a caller who needs none. A token
+ * always counts, so that a deleted one does not make its holder an admin. */
+static bool is_ignored(const struct admin_request *rq, const struct admin_auth_config_claim *claim)
+{
+    struct identity caller = {0};
+    return needs_no_credential(rq) &&
+           !str_starts(claim->secret, STR(ADMIN_ACCOUNT_CACHE_TOKEN_PREFIX)) &&
+           !find(rq->admin->authn, claim, &caller);
 }
 
 static void login_free(struct admin_login *login)
@@ -452,7 +487,7 @@ void admin_authn_authenticate(struct admin_request *rq, struct str query, admin_
     }
     if (rq->is_join)
         rq->roles = json_object(); /* no roles: the body authenticates the joining node */
-    if (!admin_auth_config_is_enabled(authn->auth) || rq->is_join) {
+    if (rq->admin->options.health_only || rq->is_join) {
         admitted(rq);
         return;
     }
@@ -461,9 +496,9 @@ void admin_authn_authenticate(struct admin_request *rq, struct str query, admin_
         find_by_session(authn, rq->x->request, &caller)) {
         admin_auth_config_claim_finish(&claim);
         admit(rq, &caller, admitted);
-    } else if (claim.type == ADMIN_AUTH_CONFIG_NO_CREDENTIAL) {
+    } else if (claim.type == ADMIN_AUTH_CONFIG_NO_CREDENTIAL || is_ignored(rq, &claim)) {
         admin_auth_config_claim_finish(&claim);
-        admit_by_sso(rq, admitted);
+        admit_anonymous(rq, admitted);
     } else if (find(authn, &claim, &caller) && is_verified(authn, &claim, &caller)) {
         admin_auth_config_claim_finish(&claim);
         admit(rq, &caller, admitted);

@@ -1,5 +1,8 @@
 /* Admin API authentication: identifies the caller, then admits or rejects the request.
  *
+ * Without admin.auth_method, a caller who sends no credential is an admin if it is root, the
+ * server's user, or another machine in the allow list.
+ *
  * Password verification is slow and delays only its own request. After failed logins, further
  * logins from that client are throttled (core/credentials/login_throttle.h). */
 #ifndef CONTROL_ADMIN_AUTH_ADMIN_AUTHN_H

@@ -17,17 +17,22 @@ static bool is_configured_name(const struct admin_request *rq, struct str host)
 }
 
 /* An HTTP/1.0 request may lack Host; browsers always send it. */
-bool admin_csrf_check_host(struct admin_request *rq)
+bool admin_csrf_knows_host(const struct admin_request *rq)
 {
     struct ip_address address;
     const struct str host = rq->x->request->host;
-    if (host.len == 0 || ip_address_parse(host, &address) ||
-        str_eq_nocase(host, STR("localhost")) || is_configured_name(rq, host))
+    return host.len == 0 || ip_address_parse(host, &address) ||
+           str_eq_nocase(host, STR("localhost")) || is_configured_name(rq, host);
+}
+
+bool admin_csrf_check_host(struct admin_request *rq)
+{
+    const struct str host = rq->x->request->host;
+    if (admin_csrf_knows_host(rq))
         return true;
     admin_response_error(rq, ADMIN_CODE_HOST_NOT_ALLOWED,
                          "host \"%.*s\" is not a name of this API: use its IP address or "
-                         "localhost, or add the name to admin.hosts; before a proxy publishes the "
-                         "API, set admin.auth_method",
+                         "localhost, or add the name to admin.hosts",
                          STR_ARG(utf8_cut(host, SHOWN_MAX)));
     return false;
 }

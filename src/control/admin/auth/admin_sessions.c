@@ -246,8 +246,7 @@ void admin_sessions_post(struct admin_request *rq)
         return;
     if (!admin_authn_identify(rq, &info)) {
         admin_response_error(rq, ADMIN_CODE_SESSION_NOT_APPLICABLE,
-                             "a session requires enabled authentication and a user name and "
-                             "password, a key or a token");
+                             "a session requires a user name and password, a key or a token");
         return;
     }
     const int64_t latest = now_wall_ms() + (int64_t)TTL_S * MS_PER_S;

@@ -5,6 +5,7 @@
 #include "control/admin/admin_nodes.h"
 #include "control/admin/admin_request.h"
 #include "control/admin/admin_response.h"
+#include "control/admin/auth/admin_csrf.h"
 #include "control/admin/status/admin_node_logs.h"
 #include "core/base/mem.h"
 #include "core/codec/ip_address.h"
@@ -134,22 +135,19 @@ void admin_cluster_members(struct admin_request *rq)
     show_status(rq, true);
 }
 
-/* Returns true for a direct loopback connection. A request through a proxy could come from
- * anywhere. */
+/* Returns true for a direct loopback connection of root or the server's user. A request through a
+ * proxy could come from anywhere, and one for another host name from a web page. */
 static bool is_local(const struct admin_request *rq)
 {
     static const char *const proxies[] = {"forwarded", "x-forwarded-for", "via"};
-    struct ip_address_cidr loopback[2];
     struct ip_address address;
     for (size_t i = 0; i < sizeof(proxies) / sizeof(proxies[0]); i++) {
         if (http_head_find_name(&rq->x->request->headers, str_of(proxies[i])) != NULL)
             return false;
     }
-    return ip_address_cidr_parse(STR("127.0.0.0/8"), &loopback[0]) &&
-           ip_address_cidr_parse(STR("::1"), &loopback[1]) &&
+    return rq->x->peer.user == EXCHANGE_USER_OWN && admin_csrf_knows_host(rq) &&
            ip_address_parse(str_of(rq->x->peer.address), &address) &&
-           (ip_address_in_cidr(&address, &loopback[0]) ||
-            ip_address_in_cidr(&address, &loopback[1]));
+           ip_address_is_loopback(&address);
 }
 
 void admin_cluster_join(struct admin_request *rq)

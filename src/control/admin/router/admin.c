@@ -55,6 +55,7 @@
 #include "core/base/container.h"
 #include "core/base/mem.h"
 #include "core/base/utf8.h"
+#include "core/codec/ip_address.h"
 #include "core/codec/url.h"
 #include "state/change/apply/change_index.h"
 
@@ -653,13 +654,19 @@ static bool is_utf8(struct str encoded)
     return ok;
 }
 
-/* Applies the DNS rebinding and CSRF checks. Health endpoints skip the Host check: they reveal
- * nothing private, and probes use arbitrary host names. */
+static bool is_health_path(struct str path)
+{
+    return find_fixed(health_paths, ARRAY_LEN(health_paths), path) != NULL;
+}
+
+/* Applies the DNS rebinding and CSRF checks. A web page has no credential, so Host matters only for
+ * callers who need none. Probes and joining nodes use arbitrary host names, and get nothing private
+ * for being admitted. */
 static bool check_host_and_origin(struct admin_request *rq, struct str path)
 {
-    const bool health = find_fixed(health_paths, ARRAY_LEN(health_paths), path) != NULL;
-    return (!rq->is_local || health || admin_auth_config_is_enabled(rq->admin->auth) ||
-            admin_csrf_check_host(rq)) &&
+    const bool any_host = rq->admin->options.health_only || is_health_path(path) || rq->is_join ||
+                          admin_authz_is_authenticated(rq);
+    return (any_host || admin_csrf_check_host(rq)) &&
            (is_reading(rq->x) || admin_csrf_check_change(rq));
 }
 
@@ -696,15 +703,31 @@ static void on_authenticated(struct admin_request *rq)
     }
 }
 
-static void handle(void *user, struct exchange *x, bool local)
+/* Returns false after responding if another machine uses the plain port beside a TLS port. */
+static bool check_transport(struct admin_request *rq, struct str path)
+{
+    struct ip_address peer;
+    if (!rq->admin->options.has_tls || rq->x->secure || rq->is_join || is_health_path(path) ||
+        !ip_address_parse(str_of(rq->x->peer.address), &peer) || ip_address_is_loopback(&peer))
+        return true;
+    admin_response_error(rq, ADMIN_CODE_TLS_REQUIRED,
+                         "the admin API serves other machines only over TLS: use https:// and the "
+                         "port in admin.tls.port");
+    return false;
+}
+
+void admin_handle(void *user, struct exchange *x)
 {
     struct admin_request *rq = admin_request_create(user, x);
     struct str path = {0};
     struct str query = {0};
     bool has_query = false;
-    rq->is_local = local;
-    rq->is_join = admin_cluster_is_join(rq);
     url_split_target(x->request->target, &path, &query, &has_query);
+    rq->is_join = admin_cluster_is_join(rq);
+    rq->is_monitoring =
+        is_health_path(path) || find_fixed(metrics_paths, ARRAY_LEN(metrics_paths), path) != NULL;
+    if (!check_transport(rq, path))
+        return;
     if (rq->admin->options.health_only || !admin_auth_config_allows(rq->admin->auth, x) ||
         (!admin_console_serve(rq, path) && !admin_sso_serve(rq, path, query)))
         admin_authn_authenticate(rq, query, on_authenticated);
@@ -714,16 +737,6 @@ bool admin_may_evict(void *user, const struct exchange_peer *peer)
 {
     const struct admin *a = user;
     return a->options.health_only || !admin_quota_has_request(&a->quota, peer);
-}
-
-void admin_handle(void *user, struct exchange *x)
-{
-    handle(user, x, false);
-}
-
-void admin_handle_local(void *user, struct exchange *x)
-{
-    handle(user, x, true);
 }
 
 bool admin_write_metrics(const struct admin *a, struct buf *out)

@@ -29,10 +29,6 @@ bool admin_write_metrics(const struct admin *a, struct buf *out);
 /* Takes ownership of one exchange: an http_server_fn whose user is the struct admin. */
 void admin_handle(void *user, struct exchange *x);
 
-/* Like admin_handle(), for a loopback listener. Without authentication, Host must be a name of the
- * API. */
-void admin_handle_local(void *user, struct exchange *x);
-
 /* Returns true if a full listener may close the connection from peer: it has no authenticated
  * request in progress. user is the struct admin. */
 bool admin_may_evict(void *user, const struct exchange_peer *peer);

@@ -92,7 +92,8 @@ enum err_code join_messages_check_request(const struct join_messages *self, cons
     if (self->token[0] == '\0' && !(is_local && address_is_loopback(str_of(self->host)))) {
         return err_set(
             e, ERR_FORBIDDEN,
-            "this cluster has no cluster.token: only servers on the same machine can join it");
+            "this cluster has no cluster.token: only servers on the same machine can join it, if "
+            "they run as root or as the same user");
     }
     const struct hmac_input hmac_input = request_hmac_input(request);
     if (!verify(self, request, &hmac_input))

@@ -39,8 +39,11 @@ static enum exit_status print_hint(long status, const json_t *body)
 {
     switch (status) {
     case UNAUTHORIZED:
-        diag_hint("authenticate with dgate login, --auth USER:PASSWORD or $DGATE_ADMIN_AUTH, "
-                  "or set $DGATE_ADMIN_TOKEN");
+        if (has_code(body, "token_required"))
+            diag_hint("store a token with dgate login --with-token, or set $DGATE_ADMIN_TOKEN");
+        else
+            diag_hint("authenticate with dgate login, --auth USER:PASSWORD or $DGATE_ADMIN_AUTH, "
+                      "or set $DGATE_ADMIN_TOKEN");
         return EXIT_STATUS_FAILED;
     case FORBIDDEN:
         if (has_code(body, "address_not_allowed"))

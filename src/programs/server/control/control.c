@@ -174,6 +174,7 @@ static void destroy_engine_users(void *user)
     worker_links_close(c->links);
     job_runner_stop(c->jobs, JOB_STOP_DEFAULT);
     http_client_destroy(c->client);
+    listener_guard_finish(&c->guard);
     compile_setup_finish(&c->pools);
     kv_store_destroy(c->entries);
     if (c->state.is_separate)
@@ -613,6 +614,8 @@ static void open_job_client(struct control *c)
     client.connections_max += (uint32_t)limits->health_checks;
     client.deny_private = c->launch->config->proxy.disable_private_ips;
     client.unix_sockets = config_unix_sockets(c->launch->config);
+    listener_guard_init(&c->guard, c->launch);
+    client.deny_listeners = &c->guard.for_services;
     c->client = http_client_create(c->loop, &client);
 }
 
@@ -658,6 +661,7 @@ static void start_jobs(struct control *c)
         c->cluster_host = control_state_host(c->shared);
     }
     c->fetch = http_setup_fetch(c->launch->config, c->resolver);
+    c->fetch.deny_listeners = &c->guard.for_services;
     c->slices = c->launch->config->kubernetes.enabled ? endpoint_slices_create() : NULL;
     c->job_env = (struct job_env){.loop = c->loop,
                                   .config = c->launch->config,

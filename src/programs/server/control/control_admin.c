@@ -262,6 +262,7 @@ static void open_admin_api(struct control *c)
         .read_only = config->admin.read_only || config->kubernetes.enabled,
         .changes_state = kubernetes_keys_shares_state(config) && !config->admin.read_only,
         .host_names = &config->admin.names,
+        .has_tls = config->admin.tls.enabled,
         .default_namespace = !config->disable_default_namespace,
         .body_max = (size_t)config->limits.admin_body_max,
         .version = version_text(),
@@ -305,38 +306,25 @@ static void open_admin_api(struct control *c)
 }
 
 /* Starts an HTTP server for a on these sockets. */
-static void open_server(struct control *c, struct admin *a, http_server_fn handle,
+static void open_server(struct control *c, struct admin *a,
                         struct control_listeners_sockets sockets)
 {
     const struct config_limits *limits = &c->launch->config->limits;
     struct http_server_options http = http_setup_server(limits);
     http.connections_max = ADMIN_CONNECTIONS_MAX;
     http.may_evict = admin_may_evict;
+    http.checks_user = a == c->admin;
     http.drain_max = ADMIN_DRAIN_MAX;
     http.tls = server_certs_context(c->certs);
     sockets.burst = (uint32_t)limits->accept_burst;
     if (sockets.n > 0)
-        control_listeners_open(c->listeners, &sockets, &http, handle, a);
+        control_listeners_open(c->listeners, &sockets, &http, admin_handle, a);
 }
 
-/* Loopback listeners get stricter checks, because a third party's host name can resolve to them
- * (DNS rebinding). */
-static void open_admin_servers(struct control *c, int *fds, size_t n, bool secure)
+static void open_admin_server(struct control *c, const int *fds, size_t n, bool secure)
 {
-    int local[CONFIG_HOSTS_MAX];
-    size_t local_count = 0;
-    size_t others = 0;
-    for (size_t i = 0; i < n; i++) {
-        if (address_is_loopback(str_of(c->launch->config->admin.hosts.v[i])))
-            local[local_count++] = fds[i];
-        else
-            fds[others++] = fds[i];
-    }
-    open_server(
-        c, c->admin, admin_handle_local,
-        (struct control_listeners_sockets){.fds = local, .n = local_count, .secure = secure});
-    open_server(c, c->admin, admin_handle,
-                (struct control_listeners_sockets){.fds = fds, .n = others, .secure = secure});
+    open_server(c, c->admin,
+                (struct control_listeners_sockets){.fds = fds, .n = n, .secure = secure});
 }
 
 static void open_admin(struct control *c)
@@ -346,8 +334,8 @@ static void open_admin(struct control *c)
         return;
     open_admin_api(c);
     c->certs = server_certs_create(c->launch, &c->launch->config->admin.tls);
-    open_admin_servers(c, fds, sockets_of_admin(c->launch, fds), false);
-    open_admin_servers(c, fds, sockets_of_admin_tls(c->launch, fds), true);
+    open_admin_server(c, fds, sockets_of_admin(c->launch, fds), false);
+    open_admin_server(c, fds, sockets_of_admin_tls(c->launch, fds), true);
 }
 
 static void open_health(struct control *c)
@@ -376,7 +364,7 @@ static void open_health(struct control *c)
         .user = c,
     };
     c->health = admin_create(&options);
-    open_server(c, c->health, admin_handle, (struct control_listeners_sockets){.fds = fds, .n = n});
+    open_server(c, c->health, (struct control_listeners_sockets){.fds = fds, .n = n});
 }
 
 void control_admin_open(struct control *c)

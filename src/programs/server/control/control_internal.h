@@ -13,6 +13,7 @@
 #include "core/io/timeout.h"
 #include "http/fetch/fetch.h"
 #include "programs/server/control/compile_setup.h"
+#include "programs/server/listener_guard.h"
 #include "state/commit/job.h"
 
 struct control {
@@ -24,8 +25,9 @@ struct control {
     struct endpoint_slices *slices; /* lent to jobs; NULL: not on Kubernetes */
     struct job_runner *jobs;
     struct job_env job_env;
-    struct http_client *client; /* lent to jobs */
-    struct fetch_options fetch; /* lent to jobs */
+    struct http_client *client;  /* lent to jobs */
+    struct listener_guard guard; /* jobs connect to URLs that editors choose */
+    struct fetch_options fetch;  /* lent to jobs */
     struct store *store;
     struct cluster *cluster;       /* NULL: standalone */
     struct apply_barrier *barrier; /* NULL: standalone */

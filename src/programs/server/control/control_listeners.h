@@ -20,7 +20,7 @@ struct control_listeners *control_listeners_create(struct loop *loop);
 
 /* control_listeners_open() adds a server, up to this many. on_request is as for
  * http_server_create(). */
-enum { CONTROL_LISTENERS_MAX = 5 };
+enum { CONTROL_LISTENERS_MAX = 3 };
 void control_listeners_open(struct control_listeners *d,
                             const struct control_listeners_sockets *sockets,
                             const struct http_server_options *options, http_server_fn on_request,

@@ -52,6 +52,7 @@ static void open_server(struct control_waiting *w, struct admin *a, sockets_fn s
     }
     http.connections_max = CONNECTIONS_MAX;
     http.may_evict = admin_may_evict;
+    http.checks_user = a == w->admin;
     http.tls = server_certs_context(w->certs);
     const struct control_listeners_sockets copies = {
         .fds = fds, .n = n, .burst = (uint32_t)l->config->limits.accept_burst, .secure = secure};
@@ -79,6 +80,7 @@ struct control_waiting *control_waiting_open(struct control *c, struct cluster *
     options.auth.allow_list = &config->admin.allow_list;
     options.auth.x_forwarded_for_depth = config->admin.x_forwarded_for_depth;
     options.auth.trusted_proxies = &config->admin.trusted_proxies;
+    options.host_names = &config->admin.names;
     options.cluster = (struct admin_cluster_host){.admit_node = on_join, .user = cluster};
     w->admin = admin_create(&options);
     w->certs = server_certs_create(c->launch, &config->admin.tls);

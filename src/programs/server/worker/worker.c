@@ -478,7 +478,7 @@ static void open_http(struct worker *w)
     client.deny_private = w->launch->config->proxy.disable_private_ips;
     client.unix_sockets = config_unix_sockets(w->launch->config);
     listener_guard_init(&w->guard, w->launch);
-    client.deny_listeners = w->guard.for_services;
+    client.deny_listeners = &w->guard.for_services;
     w->client = http_client_create(w->loop, &client);
     client.deny_listeners = &w->guard.admin;
     w->module_client = http_client_create(w->loop, &client);

@@ -214,8 +214,8 @@ void worker_proxy_open(struct worker *w)
     options.fetch = &w->fetch;
     options.descriptors = w->descriptors;
     options.module_client = w->module_client;
-    options.admin_port = w->guard.admin.port;
-    options.admin_tls_port = w->guard.admin.tls_port;
+    options.admin_port = c->admin.enabled ? (uint16_t)w->launch->admin_port : 0;
+    options.admin_tls_port = c->admin.tls.enabled ? (uint16_t)w->launch->admin_tls_port : 0;
     options.metrics_port = w->guard.metrics.port;
     options.access_log = w->access_log;
     options.access_format =

@@ -8,6 +8,7 @@
 #include "core/base/time_units.h"
 #include "http/client/http_client.h"
 #include "http/client_base/client_failure.h"
+#include "http/protected_listener.h"
 #include "proxy/catalog/catalog_route.h"
 #include "proxy/catalog/catalog_service.h"
 #include "proxy/request/forward/failure_attribution.h"
@@ -265,7 +266,7 @@ static void start_head_timer(struct proxy_request *r)
         proxy_request_timer_clear(r);
 }
 
-/* A configured service may point to the admin API, but a URL from fetchUpstream may not. */
+/* A URL from fetchUpstream reaches the gateway's own listeners as far as a module does. */
 static struct http_client *client_for(const struct proxy_request *r)
 {
     const struct proxy_options *o = &r->proxy->options;
@@ -397,6 +398,12 @@ static bool is_timeout(const struct proxy_attempt *a)
            (code == EXCHANGE_OVERLOADED && a->delayed);
 }
 
+static bool is_admin_api_closed(const struct proxy_attempt *a)
+{
+    return a->reset.code == EXCHANGE_CONNECT &&
+           str_ends(str_of(a->reset.detail), STR(PROTECTED_LISTENER_NO_LOGIN_REASON));
+}
+
 static bool is_safe_to_retry(const struct proxy_request *r)
 {
     const struct exchange_reset *why = &r->attempt.reset;
@@ -457,7 +464,8 @@ static enum proxy_action on_failure(struct proxy_request *r)
     if (is_released && (!is_timeout(a) || proxy_balancer_exclude(r)) && proxy_balancer_next(r))
         return start_again(r);
     /* The next address of a host name is part of connecting, and costs no retry. */
-    if (a->reset.code == EXCHANGE_CONNECT && is_safe_to_retry(r) && proxy_balancer_next_address(r))
+    if (a->reset.code == EXCHANGE_CONNECT && !is_admin_api_closed(a) && is_safe_to_retry(r) &&
+        proxy_balancer_next_address(r))
         return start_again(r);
     if (proxy_retry_is_left(r) && is_retryable_error(a->reset.code) && is_safe_to_retry(r) &&
         (!is_timeout(a) || proxy_retry_allows_return(r) || proxy_balancer_exclude(r)) &&
@@ -576,6 +584,9 @@ static const char *message_of(const struct proxy_attempt *a)
         return "upstream failed: timed out waiting for the response";
     if (a->too_large)
         return "upstream failed: response body exceeds maxResponseBody";
+    if (is_admin_api_closed(a))
+        return "the upstream is the admin API, which is closed to services until it has a login: "
+               "set admin.auth_method";
     if (a->reset.code != EXCHANGE_OVERLOADED)
         return messages[a->reset.code];
     if (lacks_port(a))
