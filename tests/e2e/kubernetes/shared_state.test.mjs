@@ -44,7 +44,7 @@ before(async () => {
     etcd = spawn('etcd', ['--name', 'one', '--data-dir', etcdDir, '--listen-client-urls', endpoints, '--advertise-client-urls', endpoints,
         '--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer, '--initial-cluster', `one=${peer}`, '--logger', 'zap', '--log-level', 'error'], { stdio: 'ignore' });
     await Promise.all([cluster.start(), provider.start()]);
-    api.put(namespace('team'), gateway('shop/main', [{ name: 'http', port: 80, protocol: 'HTTP', allowedRoutes: { namespaces: { from: 'All' } } }]));
+    api.put(namespace('kube-system'), namespace('team'), gateway('shop/main', [{ name: 'http', port: 80, protocol: 'HTTP', allowedRoutes: { namespaces: { from: 'All' } } }]));
     for (const path of ['shop/blue', 'shop/green', 'team/blue']) await cluster.addBackend(path);
     api.put(
         ...storageObjects('shop/kv'), secret('shop/client', { secret: 'hidden' }),
@@ -166,6 +166,21 @@ test('the check of a deleted Namespace obeys Retry-After', async (t) => {
     }, 30000, 200);
     const [rejected, repeated] = api.requests.filter(isCheck);
     assert.ok(repeated.time - rejected.time >= 2000);
+});
+
+test('pods of another Kubernetes cluster neither use nor delete the state', async () => {
+    assert.equal(await cluster.ask('team', pods[0], '/set/kept/yes'), 'true');
+    const own = ['kube-system', 'team'].map((name) => ({ ...namespace(name), metadata: { name, uid: api.get('Namespace', undefined, name).metadata.uid } }));
+    const replace = (objects) => api.expire(() => {
+        for (const { metadata } of objects) api.delete('Namespace', undefined, metadata.name);
+        api.put(...objects);
+    });
+    replace([namespace('kube-system'), namespace('team')]);
+    await allRespond('team', '/get/kept', 503);
+    await allRespond('kv', '/get/race', 503);
+    assert.match((await pods[0].admin('GET', '/api/v1/attention')).text, /belongs to another Kubernetes cluster/);
+    replace(own);
+    await allRespond('team', '/read/kept', 'yes');
 });
 
 test("a logout ends the session's stream on another pod", async () => {

@@ -241,6 +241,7 @@ struct review {
     json_t *unowned;    /* the watched Namespaces without an entry */
     struct str suspect; /* an entry whose owner this pod does not see; empty: none */
     uint64_t suspect_revision;
+    bool is_foreign; /* the state is that of another Kubernetes cluster */
 };
 
 static bool review_entry(void *user, struct str key, struct str value)
@@ -254,6 +255,8 @@ static bool review_entry(void *user, struct str key, struct str value)
     const bool differs = !str_eq(json_text_member(entry, "uid"), watched);
     json_decref(entry);
     (void)json_object_deln(r->unowned, ns.p, ns.len);
+    /* This Namespace cannot be deleted, so its UID identifies the cluster. */
+    r->is_foreign |= differs && watched.len > 0 && str_eq(ns, STR("kube-system"));
     if (differs && watched.len > 0)
         vec_push(&r->withheld, mem_dup(ns.p, ns.len));
     if (differs && (r->suspect.len == 0 || watched.len > 0)) { /* a live Namespace goes first */
@@ -299,6 +302,21 @@ static void act(struct namespace_owners *o, const struct review *r)
         fetch(o, r->suspect, r->suspect_revision);
 }
 
+/* All Namespaces would look deleted, although the other cluster may still use their state. */
+static void withhold_all(struct namespace_owners *o)
+{
+    static const char why[] = "the shared state belongs to another Kubernetes cluster, and is not "
+                              "used: give this release another cluster.name, or new etcd volumes";
+    struct model_strings all = {0};
+    json_each_member (name, uid, o->uids) {
+        vec_push(&all, mem_strdup(name));
+    }
+    set_withheld(o, all);
+    job_failures_set(&SUBJECT, JOB_FAILURES_NO_RETRY, "%s", why);
+    if (log_limit_allows(&o->log))
+        log_error("kubernetes", "%s", why);
+}
+
 static void review(struct namespace_owners *o)
 {
     struct store_read *read = NULL;
@@ -311,13 +329,16 @@ static void review(struct namespace_owners *o)
     struct review r = {.owners = o, .unowned = json_copy(o->uids)};
     const struct str prefix = system_key(SYSTEM_ENTRIES_NAMESPACE_OWNER, STR(""));
     store_each(read, STORE_ENTRIES, prefix, STR(""), review_entry, &r);
-    if (store_read_error(read, NULL) == ERR_OK) {
+    if (store_read_error(read, NULL) != ERR_OK) {
+        model_strings_finish(&r.withheld);
+        timeout_set(&o->retry, RETRY_MS);
+    } else if (r.is_foreign) {
+        model_strings_finish(&r.withheld);
+        withhold_all(o);
+    } else {
         set_withheld(o, r.withheld);
         if (!o->is_busy)
             act(o, &r);
-    } else {
-        model_strings_finish(&r.withheld);
-        timeout_set(&o->retry, RETRY_MS);
     }
     store_read_close(read);
     str_free(prefix);

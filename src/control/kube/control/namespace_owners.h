@@ -4,7 +4,7 @@
  * SYSTEM_ENTRIES_NAMESPACE_OWNER has {"uid": UID} for each Namespace, and for a week {"uid": ""}
  * for a deleted one. A pod withholds the state of a namespace while it sees another UID. The
  * cluster's coordinator writes the entries. It deletes state only if its watch and a fresh GET agree
- * that the owner is gone. */
+ * that the owner is gone, and never from another Kubernetes cluster. */
 #ifndef CONTROL_KUBE_CONTROL_NAMESPACE_OWNERS_H
 #define CONTROL_KUBE_CONTROL_NAMESPACE_OWNERS_H
 
