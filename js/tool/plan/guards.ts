@@ -24,6 +24,7 @@ const SERVER_GUARDS: Record<string, string> = {
     ambiguous_path: "the guard against other spellings",
     client_certificate_required: "clientCa",
     misdirected_request: "clientCa",
+    path_guarded: "the guard of another route",
 };
 
 const ENDINGS = ["rejected", "responded", "failed"];

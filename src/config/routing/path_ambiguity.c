@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "config/model/policies/restrictions.h"
+#include "config/routing/guard_cover.h"
 #include "config/routing/path_pattern.h"
 #include "config/routing/path_readings.h"
 #include "config/routing/redirect_target.h"
@@ -12,7 +14,7 @@ struct search {
     const struct path_pattern *pattern; /* of the request's match; may be NULL */
     bool forwards;                      /* the route has an upstream or a module */
     unsigned steps;                     /* of the current reading */
-    bool only_guards;                   /* the second pass: all options, for routes with "guards" */
+    bool only_guards;                   /* the second pass: all options, for guards */
 };
 
 static bool has_option(const struct search *s, enum path_ambiguity_option option)
@@ -20,9 +22,9 @@ static bool has_option(const struct search *s, enum path_ambiguity_option option
     return s->only_guards || (s->a->options & option) != 0;
 }
 
-static bool needs_second_pass(const struct path_ambiguity *a, struct str path)
+static bool needs_second_pass(const struct path_ambiguity *a)
 {
-    return a->options != PATH_AMBIGUITY_ALL && router_may_guard(a->router, path);
+    return a->options != PATH_AMBIGUITY_ALL && router_marks_version(a->router) != 0;
 }
 
 /* "/secret;.css" matches "/{name}.css" only by bytes that the upstream discards. */
@@ -70,6 +72,20 @@ static bool is_covered(struct path_ambiguity *a, struct str path, const struct r
     return covers;
 }
 
+/* A guard covers its own path with either ending, so the trailing slash adds nothing. */
+static enum router_result try_covers(const struct search *s, const struct router_request *reading,
+                                     const struct router_match *m)
+{
+    struct path_ambiguity *a = s->a;
+    if ((s->steps & PATH_READINGS_TRAILING_SLASH) != 0 || router_marks_version(a->router) == 0)
+        return ROUTER_NO_PATH;
+    const struct guard_cover_reading r = {reading, m, a->request->path, s->only_guards};
+    const enum router_result result = guard_cover_check_reading(a->cover, &r);
+    if (result == ROUTER_FOUND)
+        a->bypassed = a->cover->guarded;
+    return result;
+}
+
 static enum router_result try_path(void *user, struct str path)
 {
     const struct search *s = user;
@@ -81,9 +97,9 @@ static enum router_result try_path(void *user, struct str path)
     if (result == ROUTER_TOO_COMPLEX)
         return result;
     if (result != ROUTER_FOUND || m.target == a->target ||
-        (s->only_guards && !a->has_guards(m.target)) || is_covered(a, path, &m) ||
-        is_exception_to(s, m.pattern))
-        return ROUTER_NO_PATH;
+        (s->only_guards && !restrictions_guard_spellings(a->cover->settings_of(m.target).route)) ||
+        is_covered(a, path, &m) || is_exception_to(s, m.pattern))
+        return try_covers(s, &request, result == ROUTER_FOUND ? &m : NULL);
     a->bypassed = m.target;
     return ROUTER_FOUND;
 }
@@ -179,15 +195,13 @@ enum router_result path_ambiguity_check(struct path_ambiguity *a, const struct r
                                         struct guard_settings own)
 {
     const enum router_result result = run_pass(a, m, own, false);
-    return result == ROUTER_NO_PATH && needs_second_pass(a, a->request->path)
-               ? run_pass(a, m, own, true)
-               : result;
+    return result == ROUTER_NO_PATH && needs_second_pass(a) ? run_pass(a, m, own, true) : result;
 }
 
 enum router_result path_ambiguity_check_at(struct path_ambiguity *a, struct str path)
 {
     const enum router_result result = try_spellings(&(struct search){.a = a}, path);
-    return result == ROUTER_NO_PATH && needs_second_pass(a, path)
+    return result == ROUTER_NO_PATH && needs_second_pass(a)
                ? try_spellings(&(struct search){.a = a, .only_guards = true}, path)
                : result;
 }

@@ -6,6 +6,8 @@
 #include "config/model/policies/guard_settings.h"
 #include "config/routing/router.h"
 
+struct guard_cover;
+
 /* Bit flags: the readings that the configuration adds. */
 enum path_ambiguity_option {
     PATH_AMBIGUITY_CASE = 1,
@@ -20,9 +22,8 @@ struct path_ambiguity {
     unsigned options;
     /* Returns true if target has every guard of the other route. */
     bool (*covers)(struct path_ambiguity *a, void *other);
-    /* Returns true for a route that all options protect: it has the field "guards". Required if the
-     * router counts such routes. */
-    bool (*has_guards)(const void *target);
+    /* For the guards that cover a reading. Required if the router has marks. */
+    struct guard_cover *cover;
     void *user;
 
     /* During covers: the path that selects the other route, and its match. */

@@ -1,6 +1,7 @@
 #include "config/routing/route_samples.h"
 
 #include "config/model/model_listener.h"
+#include "config/routing/guard_claim.h"
 #include "config/routing/path_overlap.h"
 #include "config/routing/path_pattern.h"
 #include "config/routing/route_rule.h"
@@ -72,6 +73,24 @@ void route_samples_add(struct route_samples *s, const struct model_route *route)
         route_samples_restore(route_samples_router(s, route, l), r);
 }
 
+static void add_guards(struct route_samples *s, struct route_samples_route *r)
+{
+    const enum guard_claim_reach reach = guard_claim_reach_of(r->model);
+    for (size_t i = 0; reach >= GUARD_CLAIM_PAGES && i < r->n; i++) {
+        const struct guarded_paths_mark mark = {r, r->rule, r->v[i],
+                                                guard_claim_cover(r->v[i], reach)};
+        vec_push(&r->covers, mark.cover);
+        for (size_t l = 0; l < listener_count(r->model); l++)
+            router_add_mark(route_samples_router(s, r->model, l), &mark);
+    }
+}
+
+void route_samples_add_guards(struct route_samples *s)
+{
+    for (size_t i = 0; i < s->route_count; i++)
+        add_guards(s, &s->routes[i]);
+}
+
 void route_samples_init(struct route_samples *s, size_t n)
 {
     *s = (struct route_samples){.routes = mem_calloc(n + 1, sizeof(*s->routes))};
@@ -85,6 +104,9 @@ void route_samples_finish(struct route_samples *s)
         struct route_samples_route *r = &s->routes[i];
         for (size_t k = 0; k < r->n; k++)
             path_pattern_unref(r->v[k]);
+        for (size_t k = 0; k < r->covers.n; k++)
+            path_pattern_unref(r->covers.v[k]);
+        vec_finish(&r->covers);
         vec_finish(r);
         route_rule_destroy(r->rule);
     }

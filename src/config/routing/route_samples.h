@@ -15,6 +15,9 @@ struct route_samples_route {
     const struct model_route *model;
     struct route_rule *rule; /* may be NULL */
     VEC_OF(struct path_pattern *);
+    struct {
+        VEC_OF(struct path_pattern *);
+    } covers; /* of those patterns, after route_samples_add_guards(); empty without guards */
 };
 
 struct route_samples_listener {
@@ -42,6 +45,9 @@ struct route_samples_sample {
 void route_samples_init(struct route_samples *s, size_t n);
 void route_samples_add(struct route_samples *s, const struct model_route *route);
 void route_samples_finish(struct route_samples *s);
+
+/* Marks the paths that the guards of the routes cover (config/routing/guard_cover.h). Call it once. */
+void route_samples_add_guards(struct route_samples *s);
 
 /* Returns the number of a route's combinations of listener, path and method. */
 size_t route_samples_count(const struct route_samples_route *r);

@@ -60,6 +60,7 @@ struct search {
     struct route_input *input;
     bool strict_methods;
     route_table_method_fn on_method;
+    route_table_target_fn on_target;
     void *user;
 };
 
@@ -247,6 +248,38 @@ enum router_result route_table_select(const struct route_table *t, struct route_
     if (other == ROUTER_FOUND || other == ROUTER_TOO_COMPLEX)
         return other;
     return found != ROUTER_NO_PATH ? found : other;
+}
+
+/* --- all matches --- */
+
+static enum router_result visit_target(struct path_search_visitor *v,
+                                       const struct path_tree_leaf *l, struct router_match *ret)
+{
+    const struct search *s = container_of(v, struct search, visitor);
+    ret->pattern = l->v[0].pattern;
+    return s->on_target(s->user, l->v[0].target);
+}
+
+enum router_result route_table_each_target(const struct route_table *t, struct route_input *in,
+                                           route_table_target_fn fn, void *user)
+{
+    struct search s = {.visitor = {visit_target}, .input = in, .on_target = fn, .user = user};
+    struct router_match unused __attribute__((uninitialized));
+    const struct str path = in->request->path;
+    enum router_result result = path_search_run(t->patterns, STR(""), path, &s.visitor, &unused);
+    if (result == ROUTER_FOUND || result == ROUTER_TOO_COMPLEX)
+        return result;
+    struct candidates c;
+    const struct path_tree_node *n = NULL;
+    candidates_init(&c, t, in);
+    result = ROUTER_NO_PATH;
+    while (result == ROUTER_NO_PATH && (n = candidates_next(&c)) != NULL) {
+        const enum regexp_result match = regexp_match_charged(n->regexp, path, &in->work);
+        if (match != REGEXP_NO_MATCH)
+            result = match == REGEXP_MATCH ? fn(user, n->end->v[0].target) : ROUTER_TOO_COMPLEX;
+    }
+    vec_finish(&c.found);
+    return result == ROUTER_NO_PATH && c.node != NULL ? ROUTER_TOO_COMPLEX : result;
 }
 
 /* --- methods --- */

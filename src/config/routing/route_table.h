@@ -11,6 +11,7 @@ struct route_input;
 struct route_table {
     struct path_tree_node *patterns;
     struct path_tree_node *expressions; /* "~REGEX", below its literal prefix; NULL: none */
+    struct guarded_paths *guarded;      /* the router's, for the same hosts; NULL: none */
 };
 
 void route_table_init(struct route_table *t);
@@ -27,6 +28,12 @@ void route_table_remove(struct route_table *t, const struct path_pattern *p, str
  * matches the path. With strict_methods, GET does not serve HEAD. */
 enum router_result route_table_select(const struct route_table *t, struct route_input *in,
                                       bool strict_methods, struct router_match *ret);
+
+/* Calls fn for the target of each pattern that matches the path, in a table without rules. Stops at
+ * the first result other than NO_PATH and returns it; or TOO_COMPLEX at the work limit. */
+typedef enum router_result (*route_table_target_fn)(void *user, void *target);
+enum router_result route_table_each_target(const struct route_table *t, struct route_input *in,
+                                           route_table_target_fn fn, void *user);
 
 /* Calls fn for the method of each route that matches all but the request's method. */
 typedef void (*route_table_method_fn)(void *user, struct str method);

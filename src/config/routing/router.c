@@ -33,8 +33,9 @@ struct router {
     bool strict_methods;
     router_resolve_fn resolve; /* may be NULL */
     struct hmap hosts;
-    size_t wildcards;              /* of those */
-    struct guarded_paths *guarded; /* NULL: none */
+    size_t wildcards; /* of those */
+    size_t marks;
+    uint64_t marks_version;
 };
 
 struct router *router_create(void)
@@ -45,8 +46,15 @@ struct router *router_create(void)
     return r;
 }
 
+static void renew_version(struct router *r)
+{
+    r->marks_version = r->marks > 0 ? guarded_paths_serial() : 0;
+}
+
 static void host_destroy(struct router *r, struct host *h)
 {
+    guarded_paths_destroy(h->table.guarded);
+    renew_version(r); /* another host may get its address */
     r->wildcards -= h->key[0] == '.';
     hmap_remove(&r->hosts, &h->node);
     route_table_finish(&h->table);
@@ -60,8 +68,8 @@ void router_destroy(struct router *r)
     for (struct hmap_node *n = hmap_any(&r->hosts); n != NULL; n = hmap_any(&r->hosts))
         host_destroy(r, container_of(n, struct host, node));
     hmap_finish(&r->hosts);
+    guarded_paths_destroy(r->any_host.guarded);
     route_table_finish(&r->any_host);
-    free(r->guarded);
     free(r);
 }
 
@@ -91,14 +99,14 @@ bool router_may_have_conditions(const struct router *r)
     return r->has_had_conditions;
 }
 
-void router_count_guarded(struct router *r, const struct path_pattern *p, int change)
+void *router_resolve(const struct router *r, void *target)
 {
-    guarded_paths_count(&r->guarded, path_pattern_text(p), change);
+    return r->resolve != NULL ? r->resolve(target) : target;
 }
 
-bool router_may_guard(const struct router *r, struct str path)
+uint64_t router_marks_version(const struct router *r)
 {
-    return r->guarded != NULL && guarded_paths_may_have(r->guarded, path);
+    return r->marks_version;
 }
 
 /* --- changes --- */
@@ -187,12 +195,49 @@ void router_remove(struct router *r, struct path_pattern *p, struct str method, 
     router_remove_rule(r, p, method, NULL, target);
 }
 
+/* Returns the table of one of the mark's hosts; NULL if it has none, or repeats an earlier one. */
+static struct route_table *table_of_mark(struct router *r, const struct guarded_paths_mark *mark,
+                                         size_t at)
+{
+    if (mark->rule == NULL || mark->rule->match->hosts.n == 0)
+        return &r->any_host;
+    const struct model_strings *hosts = &mark->rule->match->hosts;
+    struct host *h = is_repeated(hosts, at) ? NULL : host_of_pattern(r, hosts->v[at], false);
+    return h != NULL ? &h->table : NULL;
+}
+
+static bool has_table_at(const struct guarded_paths_mark *mark, size_t at)
+{
+    return at == 0 || (mark->rule != NULL && at < mark->rule->match->hosts.n);
+}
+
+void router_add_mark(struct router *r, const struct guarded_paths_mark *mark)
+{
+    for (size_t i = 0; has_table_at(mark, i); i++) {
+        struct route_table *t = table_of_mark(r, mark, i);
+        if (t != NULL)
+            guarded_paths_add(&t->guarded, mark);
+        r->marks += t != NULL;
+    }
+    renew_version(r);
+}
+
+void router_remove_mark(struct router *r, const struct guarded_paths_mark *mark)
+{
+    for (size_t i = 0; has_table_at(mark, i); i++) {
+        struct route_table *t = table_of_mark(r, mark, i);
+        r->marks -= t != NULL && guarded_paths_remove(&t->guarded, mark->target, mark->pattern);
+    }
+    renew_version(r);
+}
+
 /* --- the tables of a request --- */
 
 struct tables {
     const struct router *router;
     struct str host;
-    size_t next; /* offset of the next key in host; past its end after the last table */
+    size_t next;       /* offset of the next key in host; past its end after the last table */
+    struct str suffix; /* the key of the current table, if that is a wildcard's */
     char lower[HOST_PATTERN_HOST_MAX];
 };
 
@@ -212,8 +257,10 @@ static const struct route_table *tables_next(struct tables *t)
     while (t->next < t->host.len) {
         const struct host *h = host_find(t->router, str_skip(t->host, t->next));
         t->next = t->router->wildcards > 0 ? str_index(t->host, '.', t->next + 1) : t->host.len;
-        if (h != NULL)
+        if (h != NULL) {
+            t->suffix = (struct str){h->key, h->key[0] == '.' ? h->node.key.len : 0};
             return &h->table;
+        }
     }
     return t->next++ == t->host.len ? &t->router->any_host : NULL;
 }
@@ -305,7 +352,10 @@ static __attribute__((noinline)) enum router_result select_in_tables(
     struct tables tables __attribute__((uninitialized));
     bool has_path = false;
     tables_init(&tables, r, request->head);
-    for (const struct route_table *t = tables_next(&tables); t != NULL; t = tables_next(&tables)) {
+    const struct route_table *t = tables_next(&tables);
+    if (t->guarded != NULL || r->wildcards > 0)
+        ret->hosts = t;
+    for (; t != NULL; t = tables_next(&tables)) {
         const enum router_result result = route_table_select(t, &in, r->strict_methods, ret);
         if (result == ROUTER_FOUND || result == ROUTER_TOO_COMPLEX)
             return result;
@@ -318,6 +368,7 @@ static __attribute__((noinline)) enum router_result select_in_tables(
 enum router_result router_select(const struct router *r, const struct router_request *request,
                                  struct router_match *ret)
 {
+    ret->hosts = &r->any_host;
     const enum router_result result =
         r->is_simple
             ? path_search_run(r->any_host.patterns, request->method, request->path, NULL, ret)
@@ -339,11 +390,27 @@ enum router_result router_each_spelling(const struct router *r, const struct htt
     struct tables tables __attribute__((uninitialized));
     tables_init(&tables, r, head);
     for (const struct route_table *t = tables_next(&tables); t != NULL; t = tables_next(&tables)) {
-        const enum router_result result = path_case_each(t, path, fn, user);
+        enum router_result result = path_case_each(t, path, fn, user);
+        if (result == ROUTER_NO_PATH && t->guarded != NULL)
+            result = path_case_each(guarded_paths_covers(t->guarded), path, fn, user);
         if (result != ROUTER_NO_PATH)
             return result;
     }
     return ROUTER_NO_PATH;
+}
+
+enum router_result router_each_guarded(const struct router *r, const struct http_head *head,
+                                       router_guarded_fn fn, void *user)
+{
+    struct tables tables __attribute__((uninitialized));
+    enum router_result result = ROUTER_NO_PATH;
+    const struct route_table *t = NULL;
+    tables_init(&tables, r, head);
+    while (result == ROUTER_NO_PATH && r->marks > 0 && (t = tables_next(&tables)) != NULL) {
+        if (t->guarded != NULL)
+            result = fn(user, t->guarded, t != &r->any_host ? tables.suffix : STR(""));
+    }
+    return result;
 }
 
 bool router_matches(struct path_pattern *p, struct str path)

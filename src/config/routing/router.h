@@ -7,6 +7,8 @@
 
 #include "core/base/str.h"
 
+struct guarded_paths;
+struct guarded_paths_mark;
 struct http_head;
 struct path_pattern;
 struct route_rule;
@@ -38,13 +40,18 @@ void router_remove_rule(struct router *r, struct path_pattern *p, struct str met
 void router_set_strict_methods(struct router *r, bool is_strict);
 bool router_has_strict_methods(const struct router *r);
 
-/* Update and query the router's filter of guarded paths (config/routing/guarded_paths.h). */
-void router_count_guarded(struct router *r, const struct path_pattern *p, int change);
-bool router_may_guard(const struct router *r, struct str path);
+/* Update the guarded paths (config/routing/guarded_paths.h) of the hosts of the mark's rule. Add a
+ * mark after its route, and remove it before. Removing ignores its cover. */
+void router_add_mark(struct router *r, const struct guarded_paths_mark *mark);
+void router_remove_mark(struct router *r, const struct guarded_paths_mark *mark);
+
+/* Returns 0 if there is no mark. Any other value stands for one state of one router's marks. */
+uint64_t router_marks_version(const struct router *r);
 
 /* Makes a match have resolve(target) in place of the target. accepts still gets the target. */
 typedef void *(*router_resolve_fn)(void *target);
 void router_set_resolver(struct router *r, router_resolve_fn resolve);
+void *router_resolve(const struct router *r, void *target);
 
 enum { ROUTER_PARAMS_MAX = 32 };
 
@@ -58,6 +65,7 @@ enum router_result { ROUTER_FOUND, ROUTER_NO_PATH, ROUTER_NO_METHOD, ROUTER_TOO_
 struct router_match {
     void *target;
     struct path_pattern *pattern; /* borrowed: take a reference to keep it */
+    const void *hosts;            /* requests with the same value have the same guarded paths */
     struct router_param params[ROUTER_PARAMS_MAX];
     uint32_t param_count;
 };
@@ -103,12 +111,20 @@ void router_allow(const struct router *r, struct str path, char *out, size_t siz
 /* Returns true if one pattern matches a normalized path. */
 bool router_matches(struct path_pattern *p, struct str path);
 
-/* Calls fn with path in the letter case of each pattern that matches it only if case is ignored.
+/* Calls fn with path in the letter case of each pattern or cover that matches it only if case is
+ * ignored.
  * Stops at the first result other than NO_PATH and returns it; or TOO_COMPLEX at the work limit.
  * head has the host, and may be NULL. */
 typedef enum router_result (*router_spelling_fn)(void *user, struct str path);
 enum router_result router_each_spelling(const struct router *r, const struct http_head *head,
                                         struct str path, router_spelling_fn fn, void *user);
+
+/* Calls fn with the guarded paths of each host pattern that matches, the most exact first. suffix is
+ * ".example.com" for "*.example.com", and else empty. Returns the first result other than NO_PATH. */
+typedef enum router_result (*router_guarded_fn)(void *user, const struct guarded_paths *g,
+                                                struct str suffix);
+enum router_result router_each_guarded(const struct router *r, const struct http_head *head,
+                                       router_guarded_fn fn, void *user);
 
 /* Returns true if the router has no routes. Only tests use it, to find leaked nodes. */
 bool router_empty(const struct router *r);

@@ -114,7 +114,6 @@ static void check_namespace(struct job *j, struct str name)
                              j);
     }
     guard_gaps_check_routes(&j->scope, warn, j);
-    guard_gaps_check_spellings(&j->scope, warn, j);
     gap_scope_finish(&j->scope);
     for (size_t i = 0; i < j->n; i++)
         model_destroy(j->v[i]);

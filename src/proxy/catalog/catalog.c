@@ -34,6 +34,7 @@ struct domain {
     struct hmap_node node;
     char *name;
     struct domain_tls tls;
+    bool requires_certificate;
 };
 
 static struct catalog_route *build_route(struct catalog_entry_owner *owner,
@@ -150,6 +151,18 @@ static struct domain *domain_get(struct catalog *c, struct catalog_ns *s, const 
     return d;
 }
 
+static void set_required(struct catalog_ns *s, struct domain *d, bool is_required)
+{
+    const bool had_any = s->required_mtls_domains > 0;
+    s->required_mtls_domains += is_required;
+    s->required_mtls_domains -= d->requires_certificate;
+    d->requires_certificate = is_required;
+    if (had_any == (s->required_mtls_domains > 0))
+        return;
+    ilist_for_each (n, &s->built)
+        catalog_route_follow_domains(container_of(n, struct catalog_route, node), !had_any);
+}
+
 static void put_domain(struct catalog *c, struct catalog_ns *s, const struct model_domain *model)
 {
     struct domain *d = domain_get(c, s, model->name);
@@ -158,6 +171,8 @@ static void put_domain(struct catalog *c, struct catalog_ns *s, const struct mod
     domain_tls_update(&d->tls, model, &c->address_domains);
     c->mtls_domains += d->tls.client_ca != NULL;
     s->mtls_domains += d->tls.client_ca != NULL;
+    set_required(s, d,
+                 d->tls.client_ca != NULL && model->client_cert == MODEL_CLIENT_CERT_REQUIRED);
     put_patterns(c->hosts, model, &d->tls);
 }
 
@@ -171,6 +186,7 @@ static void remove_domain(struct catalog *c, struct catalog_ns *s, struct str na
     host_table_remove(c->hosts, str_of(s->name), str_of(d->name));
     c->mtls_domains -= d->tls.client_ca != NULL;
     s->mtls_domains -= d->tls.client_ca != NULL;
+    set_required(s, d, false);
     domain_tls_finish(&d->tls);
     free(d->name);
     free(d);
@@ -198,6 +214,7 @@ static struct catalog_route *build_route(struct catalog_entry_owner *owner,
     r->identity.of_namespace = &s->identity;
     r->policy_table = c->options.policies;
     catalog_route_set_namespace(r, s->declared != NULL ? &s->declared->namespace : NULL);
+    catalog_route_follow_domains(r, s->required_mtls_domains > 0);
     ilist_push(&s->built, &r->node);
     catalog_eviction_add(&c->eviction, r);
     return r;
@@ -442,12 +459,20 @@ static void set_module(struct catalog *c, struct catalog_ns *s, struct str name,
     catalog_slot_set_module(&s->modules, slot, resource);
 }
 
+static bool has_guard_settings(const struct model_resource *ns)
+{
+    static const struct model_route plain;
+    return ns != NULL && guard_settings_any((struct guard_settings){&plain, &ns->namespace});
+}
+
 /* Takes ownership of r. NULL: the namespace is no longer declared. */
 static void declare(struct catalog *c, struct catalog_ns *s, struct model_resource *r)
 {
     const struct model_namespace *ns = r != NULL ? &r->namespace : NULL;
     c->counts[MODEL_NAMESPACE] += r != NULL;
     c->counts[MODEL_NAMESPACE] -= s->declared != NULL;
+    c->guarded_namespaces += has_guard_settings(r);
+    c->guarded_namespaces -= has_guard_settings(s->declared);
     ilist_for_each (n, &s->built)
         catalog_route_set_namespace(container_of(n, struct catalog_route, node), ns);
     if (ns != NULL)

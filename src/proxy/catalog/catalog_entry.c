@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "config/model/model_listener.h"
+#include "config/routing/guard_claim.h"
 #include "config/routing/path_pattern.h"
 #include "config/routing/route_rule.h"
 #include "config/routing/router.h"
@@ -164,7 +165,7 @@ struct catalog_entry *catalog_entry_create(struct catalog_entry_owner *owner,
     e->pattern_count = (uint16_t)patterns.n;
     e->has_paths = model->paths.n > 0;
     e->has_policies = model->policies != NULL;
-    e->has_guards = model->guards != NULL;
+    e->guard_reach = guard_claim_reach_of(model) & 3U;
     e->uses_default_ports = model_listener_uses_default_ports(model);
     for (size_t i = 0; i < patterns.n; i++)
         e->patterns[i] = patterns.v[i];
@@ -262,15 +263,17 @@ struct router *catalog_entry_create_router(void)
     return router;
 }
 
-static void count_guarded(const struct catalog_entry *e, struct router *router, int change)
+static struct guarded_paths_mark mark_of(struct catalog_entry *e, size_t pattern)
 {
-    for (size_t i = 0; e->has_guards && i < e->pattern_count; i++)
-        router_count_guarded(router, e->patterns[i], change);
+    return (struct guarded_paths_mark){e, e->details->rule, .pattern = e->patterns[pattern]};
 }
 
-void catalog_entry_unregister(const struct catalog_entry *e, struct router *router)
+void catalog_entry_unregister(struct catalog_entry *e, struct router *router)
 {
-    count_guarded(e, router, -1);
+    for (size_t i = 0; e->guard_reach != GUARD_CLAIM_NONE && i < e->pattern_count; i++) {
+        const struct guarded_paths_mark mark = mark_of(e, i);
+        router_remove_mark(router, &mark);
+    }
     for (size_t i = 0; i < e->pattern_count; i++)
         for (const char *method = first_method(e); *method != '\0'; method = next_string(method))
             router_remove_rule(router, e->patterns[i], str_of(method), e->details->rule, e);
@@ -278,7 +281,6 @@ void catalog_entry_unregister(const struct catalog_entry *e, struct router *rout
 
 bool catalog_entry_register(struct catalog_entry *e, struct router *router)
 {
-    count_guarded(e, router, 1);
     for (size_t i = 0; i < e->pattern_count; i++) {
         for (const char *method = first_method(e); *method != '\0'; method = next_string(method)) {
             if (!router_add_rule(router, e->patterns[i], str_of(method), e->details->rule, e)) {
@@ -286,6 +288,12 @@ bool catalog_entry_register(struct catalog_entry *e, struct router *router)
                 return false;
             }
         }
+    }
+    for (size_t i = 0; e->guard_reach != GUARD_CLAIM_NONE && i < e->pattern_count; i++) {
+        struct guarded_paths_mark mark = mark_of(e, i);
+        mark.cover = guard_claim_cover(mark.pattern, e->guard_reach);
+        router_add_mark(router, &mark);
+        path_pattern_unref(mark.cover);
     }
     return true;
 }

@@ -40,7 +40,7 @@ struct catalog_entry {
     uint16_t pattern_count;
     bool has_paths : 1;
     bool has_policies : 1;
-    bool has_guards : 1;
+    uint8_t guard_reach : 2; /* enum guard_claim_reach */
     bool uses_default_ports : 1;
     bool has_lost : 1; /* a conflict, when it last entered an index */
     /* Followed by the packed JSON, then by the namespace, the name, each method and "", with NULs. */
@@ -78,6 +78,6 @@ struct router *catalog_entry_create_router(void);
  * its combinations of path and method. */
 bool catalog_entry_register(struct catalog_entry *e, struct router *router)
     __attribute__((warn_unused_result));
-void catalog_entry_unregister(const struct catalog_entry *e, struct router *router);
+void catalog_entry_unregister(struct catalog_entry *e, struct router *router);
 
 #endif

@@ -54,10 +54,24 @@ static void add_tagged(json_t **names, const struct model_route *route, const ch
     }
 }
 
+/* The same for the headers that the settings take from the caller. */
+static void add_implied(json_t **names, struct guard_settings s)
+{
+    json_t *implied = identity_headers_implied(s);
+    json_each (name, implied) {
+        if (*names == NULL)
+            *names = json_object();
+        json_put_int(*names, json_string_value(name), 1);
+    }
+    json_decref(implied);
+}
+
 json_t *catalog_identity_claims(const struct model_route *route)
 {
     json_t *names = NULL;
     add_tagged(&names, route, IDENTITY_HEADERS_CLAIM);
+    if (route->policies != NULL || backends_count(route) > 0)
+        add_implied(&names, (struct guard_settings){.route = route});
     json_t *claims =
         names != NULL ? services_of((struct guard_settings){.route = route}, names) : NULL;
     json_decref(names);
@@ -147,9 +161,17 @@ static void add_trusted(const struct catalog_identity *x, const char *name, json
         (void)json_object_update(names, json_object_get(x->by_endpoint, key));
 }
 
+/* The other routes of the namespace may have the same upstream. */
+static bool replaces_namespace(struct guard_settings s)
+{
+    return s.ns != NULL && json_object_size(s.ns->policies) > 0 &&
+           json_object_size(s.route->policies) > 0;
+}
+
 /* Returns a new object. It omits what the route's own policies replace, since they may read it first. */
 static json_t *trusted_by_upstreams(const struct catalog_identity *x, struct guard_settings s)
 {
+    static const struct model_route plain;
     const char *name = NULL;
     json_t *value = NULL;
     void *next = NULL;
@@ -161,6 +183,8 @@ static json_t *trusted_by_upstreams(const struct catalog_identity *x, struct gua
     }
     json_decref(services);
     add_tagged(&names, s.route, IDENTITY_HEADERS_CLAIM);
+    if (replaces_namespace(s))
+        add_implied(&names, (struct guard_settings){&plain, s.ns});
     json_object_foreach_safe(names, next, name, value)
     {
         if (identity_headers_is_dropped(s, str_of(name)))
@@ -173,7 +197,8 @@ static __attribute__((noinline)) void update(struct catalog_route *r)
 {
     const struct catalog_identity *x = r->identity.of_namespace;
     json_t *names = NULL;
-    if ((json_object_size(x->by_service) > 0 || identity_headers_has_claim(r->model)) &&
+    if ((json_object_size(x->by_service) > 0 || identity_headers_has_claim(r->model) ||
+         replaces_namespace((struct guard_settings){r->model, r->ns})) &&
         !model_strings_has(&r->model->tags, IDENTITY_HEADERS_ACCEPT))
         names = trusted_by_upstreams(x, (struct guard_settings){r->model, r->ns});
     add_tagged(&names, r->model, IDENTITY_HEADERS_DROP);

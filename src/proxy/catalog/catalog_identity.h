@@ -1,5 +1,5 @@
-/* Catalog identity: the identity headers that each upstream of a namespace trusts, from the tags of
- * its routes. All routes of the namespace to such an upstream drop the client's. */
+/* Catalog identity: the identity headers that each upstream of a namespace trusts, from the tags and
+ * policies of its routes. All routes of the namespace to such an upstream drop the client's. */
 #ifndef PROXY_CATALOG_CATALOG_IDENTITY_H
 #define PROXY_CATALOG_CATALOG_IDENTITY_H
 
@@ -21,7 +21,7 @@ struct catalog_identity {
 
 void catalog_identity_finish(struct catalog_identity *x);
 
-/* Returns the route's part of by_service as a new object, or NULL if it has no such tag. */
+/* Returns the route's part of by_service as a new object, or NULL if it claims no header. */
 json_t *catalog_identity_claims(const struct model_route *route)
     __attribute__((warn_unused_result));
 

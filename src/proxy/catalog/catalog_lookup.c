@@ -124,6 +124,11 @@ bool catalog_lookup_uses_mtls(const struct catalog *c)
     return c->mtls_domains + c->mtls_listeners > 0;
 }
 
+bool catalog_lookup_has_guarded_namespace(const struct catalog *c)
+{
+    return c->guarded_namespaces > 0;
+}
+
 size_t catalog_lookup_count(const struct catalog *c, enum model_kind kind)
 {
     assert(kind < MODEL_KIND_COUNT);

@@ -35,6 +35,8 @@ struct catalog_namespace {
     struct node_series_handle series; /* per-namespace statistics */
     struct policy *policy;            /* for requests that match no route; may be NULL */
     struct catalog_reserved reserved; /* paths reserved by its policies and those of its routes */
+    /* Only in a copy: the router may have routes of another namespace with guard settings. */
+    bool has_guarded_neighbors;
 };
 
 /* Returns the namespace that serves host, or NULL. It is selected as in catalog_lookup_router(). */
@@ -78,6 +80,9 @@ const struct model_module *catalog_lookup_module(const struct catalog *c, struct
 
 /* Returns true if any domain or listener uses mTLS. */
 bool catalog_lookup_uses_mtls(const struct catalog *c);
+
+/* Returns true if any namespace has guard settings for its routes. */
+bool catalog_lookup_has_guarded_namespace(const struct catalog *c);
 
 /* Returns the number of resources of a kind. For tests. */
 size_t catalog_lookup_count(const struct catalog *c, enum model_kind kind);

@@ -9,6 +9,7 @@
 #include "config/model/modules/namespace_modules.h"
 #include "config/model/routes/backends.h"
 #include "config/model/routes/fallback_route.h"
+#include "config/routing/guard_clearance.h"
 #include "config/routing/path_pattern.h"
 #include "core/base/container.h"
 #include "core/base/err.h"
@@ -129,6 +130,7 @@ void catalog_route_unref(struct catalog_route *r)
     drop_early(r);
     namespace_modules_destroy(r->merged);
     free(r->backends);
+    free(r->clearance);
     json_decref(r->identity.dropped);
     json_decref(r->identity.exposed);
     policy_unref(r->policy);
@@ -244,8 +246,25 @@ struct catalog_route *catalog_route_early(struct catalog_route *r)
     return r->early;
 }
 
+static void set_check(struct catalog_route *r, enum catalog_route_check check, bool is_needed)
+{
+    r->guard_checks = (uint8_t)(is_needed ? r->guard_checks | check : r->guard_checks & ~check);
+}
+
+static void set_namespace_guards(struct catalog_route *r, const struct model_namespace *ns)
+{
+    const struct model_route plain = {.ns = r->model->ns};
+    const struct guard_settings own = {r->model, ns};
+    free(r->clearance);
+    r->clearance = NULL;
+    r->holds_responses = restrictions_hold_responses(own);
+    set_check(r, CATALOG_ROUTE_LEAVES_NAMESPACE,
+              !guard_settings_cover(own, (struct guard_settings){&plain, ns}));
+}
+
 void catalog_route_set_namespace(struct catalog_route *r, const struct model_namespace *ns)
 {
+    set_namespace_guards(r, ns);
     set_namespace_modules(r, ns);
     if (policy_has_modules(r->policy))
         catalog_route_unlink(r);
@@ -263,10 +282,29 @@ void catalog_route_set_namespace(struct catalog_route *r, const struct model_nam
         catalog_route_unlink(r);
 }
 
-bool catalog_route_has_guards(const void *route)
+void catalog_route_follow_domains(struct catalog_route *r, bool require_certificate)
+{
+    set_check(r, CATALOG_ROUTE_NEEDS_CERTIFICATE,
+              require_certificate && guard_claim_follows_domains(r->model));
+}
+
+/* A replaced version of a route may have outlived its namespace. */
+struct guard_settings catalog_route_settings(const void *route)
 {
     const struct catalog_route *r = route;
-    return r->model->guards != NULL;
+    return (struct guard_settings){r->model, catalog_route_is_current(r) ? r->ns : NULL};
+}
+
+struct guard_cover catalog_route_cover(const struct catalog_route *r, const struct router *router)
+{
+    return (struct guard_cover){router, catalog_route_settings, .own = catalog_route_settings(r)};
+}
+
+struct guard_clearance *catalog_route_clearance(struct catalog_route *r)
+{
+    if (r->clearance == NULL)
+        r->clearance = guard_clearance_create(r->model);
+    return r->clearance;
 }
 
 bool catalog_route_has_program(struct catalog_route *r)

@@ -4,6 +4,7 @@
 #ifndef PROXY_CATALOG_CATALOG_ROUTE_H
 #define PROXY_CATALOG_CATALOG_ROUTE_H
 
+#include "config/routing/guard_cover.h"
 #include "core/codec/http/http_head.h"
 #include "core/shm/node_series.h"
 #include "proxy/catalog/catalog_slot.h"
@@ -15,6 +16,7 @@ struct catalog_canaries;
 struct catalog_entry;
 struct catalog_identity;
 struct err;
+struct guard_clearance;
 struct json_t;
 struct model_module;
 struct model_route;
@@ -26,6 +28,12 @@ struct route_modules;
 struct script_vm;
 
 enum { CATALOG_ROUTE_LOOP_TOKEN_SIZE = 32 };
+
+/* Bit flags: the checks that a route needs even if no other route has a guard. */
+enum catalog_route_check {
+    CATALOG_ROUTE_LEAVES_NAMESPACE = 1, /* it lacks a guard setting of its namespace */
+    CATALOG_ROUTE_NEEDS_CERTIFICATE = 2,
+};
 
 /* Read-only outside the catalog. */
 struct catalog_route {
@@ -51,8 +59,11 @@ struct catalog_route {
     bool has_policy;       /* also true until policy is compiled */
     struct policy *policy; /* valid if is_policy_compiled; may be NULL */
     bool is_policy_compiled;
-    bool has_middleware;    /* only in an early view, which then lists all modules */
-    bool has_logged_bypass; /* see proxy/request/modules/module_bypass.h */
+    bool has_middleware;               /* only in an early view, which then lists all modules */
+    bool has_logged_guard;             /* see proxy/request/proxy_guards.c */
+    bool holds_responses;              /* restrictions_hold_responses() */
+    uint8_t guard_checks;              /* enum catalog_route_check */
+    struct guard_clearance *clearance; /* NULL until it is needed */
     /* the namespace's; NULL after removal from the catalog */
     const struct catalog_canaries *canaries;
     struct catalog_canary *canary; /* valid if is_canary_resolved; may be NULL */
@@ -134,8 +145,17 @@ bool catalog_route_has_middleware(const struct catalog_route *r);
  * Requires a current route. */
 struct catalog_route *catalog_route_early(struct catalog_route *r);
 
-/* Returns true if a router's target has the field "guards". */
-bool catalog_route_has_guards(const void *route);
+/* Call it when the first domain of its namespace requires a client certificate, and when the last ends. */
+void catalog_route_follow_domains(struct catalog_route *r, bool require_certificate);
+
+/* Returns the settings of a route that is a router's target. */
+struct guard_settings catalog_route_settings(const void *route);
+
+/* Returns a query for the guards of the route's requests. */
+struct guard_cover catalog_route_cover(const struct catalog_route *r, const struct router *router);
+
+/* Returns what is known about the guards near the route. It is borrowed until the next update. */
+struct guard_clearance *catalog_route_clearance(struct catalog_route *r);
 
 /* Returns true if the route runs modules: its own, or one that a policy adds. */
 bool catalog_route_has_program(struct catalog_route *r);

@@ -24,6 +24,7 @@ struct catalog_ns {
     struct catalog_identity identity;
     struct hmap domains; /* struct domain */
     size_t mtls_domains; /* domains that use mTLS */
+    size_t required_mtls_domains;
 };
 
 struct catalog {
@@ -39,6 +40,7 @@ struct catalog {
     struct ilist address_domains;
     size_t mtls_domains; /* domains that use mTLS */
     size_t mtls_listeners;
+    size_t guarded_namespaces; /* those with guard settings for their routes */
     struct catalog_listeners *listeners;
     size_t counts[MODEL_KIND_COUNT]; /* except for routes */
     struct ilist handlers;           /* of struct catalog_handler */

@@ -4,7 +4,6 @@
 #include "config/model/policies/restrictions.h"
 #include "config/model/routes/fallback_route.h"
 #include "config/routing/path_ambiguity.h"
-#include "config/routing/path_readings.h"
 #include "core/codec/url.h"
 #include "proxy/catalog/catalog.h"
 #include "proxy/catalog/catalog_route.h"
@@ -12,37 +11,38 @@
 #include "proxy/request/proxy_error.h"
 #include "proxy/request/proxy_listener.h"
 
-/* A replaced version of a route may have outlived its namespace. */
-static struct guard_settings settings_of(const struct catalog_route *route)
-{
-    return (struct guard_settings){route->model,
-                                   catalog_route_is_current(route) ? route->ns : NULL};
-}
-
 static bool covers(struct path_ambiguity *a, void *other)
 {
-    return path_ambiguity_covers(a, settings_of(a->target), settings_of(other));
+    return path_ambiguity_covers(a, catalog_route_settings(a->target),
+                                 catalog_route_settings(other));
 }
 
-static struct path_ambiguity ambiguity_of(const struct proxy_request *r,
-                                          const struct router *router,
+static struct path_ambiguity ambiguity_of(const struct proxy_request *r, struct guard_cover *cover,
                                           const struct router_request *request)
 {
-    return (struct path_ambiguity){.router = router,
+    return (struct path_ambiguity){.router = cover->router,
                                    .request = request,
                                    .target = r->route,
                                    .options = r->proxy->options.ambiguity_options,
                                    .covers = covers,
-                                   .has_guards = catalog_route_has_guards};
+                                   .cover = cover};
+}
+
+bool proxy_ambiguity_may_meet_guards(const struct proxy_request *r, const struct router *router)
+{
+    return router_marks_version(router) != 0 ||
+           (r->route->guard_checks & CATALOG_ROUTE_LEAVES_NAMESPACE) != 0 ||
+           (r->down->listener_port != 0 && catalog_lookup_has_guarded_namespace(r->proxy->catalog));
 }
 
 enum proxy_action proxy_ambiguity_check(struct proxy_request *r,
                                         const struct router_request *request,
                                         const struct router_match *m)
 {
-    struct path_ambiguity a = ambiguity_of(r, r->ns->router, request);
+    struct guard_cover cover = catalog_route_cover(r->route, r->ns->router);
+    struct path_ambiguity a = ambiguity_of(r, &cover, request);
     struct str detail = {0};
-    const enum router_result result = path_ambiguity_check(&a, m, settings_of(r->route));
+    const enum router_result result = path_ambiguity_check(&a, m, catalog_route_settings(r->route));
     if (result == ROUTER_NO_PATH)
         return PROXY_NEXT;
     if (result == ROUTER_TOO_COMPLEX) {
@@ -64,8 +64,9 @@ enum proxy_action proxy_ambiguity_check(struct proxy_request *r,
 bool proxy_ambiguity_is_harmless(const struct proxy_request *r,
                                  const struct router_request *request, const struct router_match *m)
 {
-    struct path_ambiguity a = ambiguity_of(r, r->ns->router, request);
-    return path_ambiguity_check(&a, m, settings_of(r->route)) == ROUTER_NO_PATH;
+    struct guard_cover cover = catalog_route_cover(r->route, r->ns->router);
+    struct path_ambiguity a = ambiguity_of(r, &cover, request);
+    return path_ambiguity_check(&a, m, catalog_route_settings(r->route)) == ROUTER_NO_PATH;
 }
 
 bool proxy_ambiguity_is_guarded(const struct proxy_request *r, struct str path)
@@ -79,7 +80,10 @@ bool proxy_ambiguity_is_guarded(const struct proxy_request *r, struct str path)
                                            .claims = r->claims};
     if (ns == NULL)
         return true;
-    struct path_ambiguity a = ambiguity_of(r, ns->router, &request);
+    if (!proxy_ambiguity_may_meet_guards(r, ns->router))
+        return false;
+    struct guard_cover cover = catalog_route_cover(r->route, ns->router);
+    struct path_ambiguity a = ambiguity_of(r, &cover, &request);
     return path_ambiguity_check_at(&a, path) != ROUTER_NO_PATH;
 }
 
@@ -100,8 +104,8 @@ static bool includes_with_fallback(struct catalog *catalog, struct guard_setting
 /* A redirect or a successful fixed response keeps nobody from the upstream's path. */
 static bool includes(struct path_ambiguity *a, void *other)
 {
-    const struct guard_settings wanted = settings_of(other);
-    const struct guard_settings own = settings_of(a->target);
+    const struct guard_settings wanted = catalog_route_settings(other);
+    const struct guard_settings own = catalog_route_settings(a->target);
     /* A request keeps the version of its route that admitted it. */
     if (strcmp(own.route->ns, wanted.route->ns) == 0 &&
         strcmp(own.route->name, wanted.route->name) == 0)
@@ -125,7 +129,10 @@ enum router_result proxy_ambiguity_find_bypass(const struct proxy_request *r,
     const bool is_new = !str_eq(path, r->path);
     if (ns == NULL || (is_new && url_path_has_hidden_dot_segment(path)))
         return ROUTER_TOO_COMPLEX;
-    struct path_ambiguity a = ambiguity_of(r, ns->router, &request);
+    if (!proxy_ambiguity_may_meet_guards(r, ns->router))
+        return ROUTER_NO_PATH;
+    struct guard_cover cover = catalog_route_cover(r->route, ns->router);
+    struct path_ambiguity a = ambiguity_of(r, &cover, &request);
     a.covers = includes;
     a.user = r->proxy->catalog;
     enum router_result result = router_select(ns->router, &request, &m);
@@ -138,10 +145,7 @@ enum router_result proxy_ambiguity_find_bypass(const struct proxy_request *r,
         *ret = m.target;
         return ROUTER_FOUND;
     }
-    if (path_readings_is_plain(path) && r->proxy->options.ambiguity_options == 0 &&
-        !router_may_guard(ns->router, path))
-        return ROUTER_NO_PATH;
-    result = path_ambiguity_check(&a, &m, settings_of(r->route));
+    result = path_ambiguity_check(&a, &m, catalog_route_settings(r->route));
     *ret = a.bypassed;
     return result;
 }

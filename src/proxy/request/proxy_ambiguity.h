@@ -5,6 +5,9 @@
 
 #include "proxy/request/proxy_request.h"
 
+/* Returns false if no route of the router has a guard setting that the request's route lacks. */
+bool proxy_ambiguity_may_meet_guards(const struct proxy_request *r, const struct router *router);
+
 /* Rejects a request whose path has a reading that another route guards. Part of the step MATCH. */
 enum proxy_action proxy_ambiguity_check(struct proxy_request *r,
                                         const struct router_request *request,

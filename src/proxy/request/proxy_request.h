@@ -75,7 +75,7 @@ struct trusted_proxies_claims;
       policy_has(r->policy, POLICY_SELECT_SERVICE) && r->held == NULL)                             \
     X(AUTH_HEADERS, proxy_policy_step,                                                             \
       policy_has(r->policy, POLICY_AUTH_HEADERS) &&                                                \
-          (r->held == NULL || r->route->model->guards != NULL))                                    \
+          (r->held == NULL || r->route->holds_responses))                                          \
     X(GRPC_WEB, proxy_grpc_select_web_mode, r->grpc.kind >= GRPC_WEB)                              \
     X(HOPS, proxy_hops_check, r->service != NULL)                                                  \
     X(BUFFER_REQUEST, module_buffer_request, r->modules != NULL && module_buffer_wants_request(r)) \

@@ -64,6 +64,12 @@ static bool replace(const char *dir, enum store_marker before, enum store_marker
     return fd >= 0 && close(fd) == 0;
 }
 
+bool store_marker_is_of_last_release(const char *dir)
+{
+    char path[PATH_MAX];
+    return file_join(path, dir, STORE_MARKER_LISTS) && access(path, F_OK) == 0;
+}
+
 bool store_marker_write(const char *dir, enum store_marker marker)
 {
     char path[PATH_MAX];

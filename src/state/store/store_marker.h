@@ -33,6 +33,9 @@ enum store_marker_lists {
 /* Returns what the last server of the store in dir did with those lists. */
 enum store_marker_lists store_marker_read_lists(const char *dir);
 
+/* UNTIL 0.4: returns true if the last server of the store in dir was 0.3.0, which leaves that file. */
+bool store_marker_is_of_last_release(const char *dir);
+
 /* Also removes STORE_MARKER_LISTS. Logs a failure, and returns false. */
 bool store_marker_write(const char *dir, enum store_marker marker);
 

@@ -283,10 +283,11 @@ const struct keys_key keys_all[] = {
         .doc = "merge consecutive slashes in the request path"),
     KEY("proxy.allow_encoded_backslash", LIVE, KEYS_BOOL, proxy.allow_encoded_backslash,
         .doc = "pass %5C in request paths on like %2F, instead of responding 400"),
-    KEY("proxy.guard_letter_case", IMPLIED, KEYS_BOOL, proxy.guard_letter_case, .guards = true,
+    KEY("proxy.guard_letter_case", LIVE, KEYS_BOOL, proxy.guard_letter_case, .default_int = 1,
+        .guards = true,
         .doc = "reject a path that differs only in letter case from one that another route guards; "
                "for upstreams that ignore case, such as Express and IIS"),
-    KEY("proxy.guard_trailing_slash", IMPLIED, KEYS_BOOL, proxy.guard_trailing_slash,
+    KEY("proxy.guard_trailing_slash", LIVE, KEYS_BOOL, proxy.guard_trailing_slash, .default_int = 1,
         .guards = true, .doc = "the same for a path that differs only in a trailing slash"),
     KEY("proxy.geoip_file", LIVE, KEYS_STRING, proxy.geoip_file, .max = PATH_BYTES,
         .check = text_checks_path,

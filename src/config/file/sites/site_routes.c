@@ -198,15 +198,6 @@ static void check_policies(struct site *s, const struct site_block *b)
     site_users_check_policies(given, s->out->r);
 }
 
-/* Many upstreams serve /ADMIN/x and /private/ as /admin/x and /private. */
-static void guard_spellings(struct site *s, const struct site_block *path, bool has_direct)
-{
-    if (!has(path, "policies") && !has(path, "module") && !has(path, "modules") && !has_direct)
-        return;
-    site_output_need(s->out, "guard_letter_case", json_true());
-    site_output_need(s->out, "guard_trailing_slash", json_true());
-}
-
 /* Adds the block's policies, each in place of one of the same name. */
 static void merge_policies(struct route *r, const struct site_block *b, json_t *policies)
 {
@@ -595,7 +586,6 @@ static void add_block(struct site *s, const char *pattern, json_t *value, json_t
     check_policies(s, own);
     check_secrets(s, own);
     s->forwards |= reaches_upstream(own);
-    guard_spellings(s, own, has_direct);
     s->has_all_paths =
         s->has_all_paths || (variant == NULL && path_pattern_text_is_all(str_of(pattern)));
     free(variant);

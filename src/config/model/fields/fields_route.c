@@ -227,8 +227,8 @@ static const struct fields_field route_fields[] = {
      .flags = FIELDS_KEEP_IF_OMITTED,
      AT(route.guards),
      .shape = &guard_modules_shape,
-     .doc = "true, or a list of modules that admit or reject requests: access, auth and these "
-            "modules run before every responder, and also cover other spellings of the paths"},
+     .doc = "modules that admit or reject the requests for the paths and all below them; true is "
+            "the same as none"},
     {.name = "rateLimit",
      .role = FIELDS_RATE,
      .works_on_tcp = true,

@@ -3,6 +3,7 @@
 #include "config/model/policies/policies.h"
 #include "config/model/policies/policies_variables.h"
 #include "config/model/policies/restrictions.h"
+#include "config/model/routes/backends.h"
 #include "core/codec/json/json_access.h"
 
 struct str identity_headers_of_tag(const char *tag, const char *kind)
@@ -62,6 +63,21 @@ json_t *identity_headers_of(struct guard_settings s, bool with_set)
     if (with_set) {
         add_from_caller(value_of(s, "headers.request.set"), names);
         add_from_caller(value_of(s, "headers.request.add"), names);
+    }
+    return names;
+}
+
+json_t *identity_headers_implied(struct guard_settings s)
+{
+    json_t *names = identity_headers_of(s, true);
+    for (size_t i = 0; i < backends_count(s.route); i++) {
+        const json_t *policies = backends_at(s.route, i).policies;
+        add_from_caller(policies_value_at(policies, "headers.request.set"), names);
+        add_from_caller(policies_value_at(policies, "headers.request.add"), names);
+    }
+    for (size_t i = json_array_size(names); i-- > 0;) {
+        if (str_has_item(STR("Authorization, Cookie"), json_text_str(json_array_get(names, i))))
+            (void)json_array_remove(names, i);
     }
     return names;
 }

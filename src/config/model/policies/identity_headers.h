@@ -22,6 +22,10 @@ bool identity_headers_has_claim(const struct model_route *route);
 json_t *identity_headers_of(struct guard_settings s, bool with_set)
     __attribute__((warn_unused_result));
 
+/* Returns a new array of those that the route claims without a tag, with those of its backends. The
+ * upstream's own login may need Authorization and Cookie, so they are not among them. */
+json_t *identity_headers_implied(struct guard_settings s) __attribute__((warn_unused_result));
+
 /* Appends the headers that a restricted route sets, and whose names suggest an identity, as in
  * "X-Role: admin". That is a guess, so use it only to warn. */
 void identity_headers_add_constant(struct guard_settings s, json_t *names);

@@ -117,8 +117,8 @@ static struct restrictions_lack compare(const struct restrictions_query *q,
                            .is_chosen =
                                own != NULL &&
                                json_equal(own, json_object_get(q->inherited, policy->path)) == 0};
-    if (c.wanted == NULL || (json_is_false(own) && !q->inherits_false) ||
-        (c.given == NULL && c.is_chosen) || json_equal(c.wanted, c.given) != 0)
+    if (c.wanted == NULL || (json_is_false(own) && (c.is_chosen || !q->inherits_false)) ||
+        json_equal(c.wanted, c.given) != 0)
         return (struct restrictions_lack){0};
     struct restrictions_lack lack = {.policy = c.policy, .is_replaced = c.is_chosen};
     if (c.given == NULL)
@@ -149,6 +149,7 @@ static struct restrictions_lack lacking_module(const struct restrictions_query *
     for (size_t i = 0; i < guard_modules_count(q->a.route); i++) {
         const char *name = guard_modules_name(q->a.route, i);
         if (!guard_modules_has(q->b.route, name) &&
+            !model_strings_has(&q->b.route->tags, RESTRICTIONS_NO_GUARD_TAG) &&
             !model_strings_has(&q->b.route->tags, RESTRICTIONS_BYPASS_TAG))
             return (struct restrictions_lack){.policy = restrictions_guards,
                                               .element = str_of(name)};
@@ -188,7 +189,7 @@ bool restrictions_has_exception(const struct model_route *route)
         if (decides_admission(*f) && json_is_false(json_object_get(route->policies, (*f)->path)))
             return true;
     }
-    return false;
+    return model_strings_has(&route->tags, RESTRICTIONS_NO_GUARD_TAG);
 }
 
 const char *restrictions_responder(struct guard_settings s, enum policies_response way)
@@ -210,6 +211,40 @@ bool restrictions_turns_away(struct guard_settings s, struct guard_settings guar
                                         guard_settings_section(guarded, fixed)) == 0);
 }
 
+bool restrictions_has_own(const struct model_route *route)
+{
+    for (row_cursor f = guard_settings_rows(); route->policies != NULL && *f != NULL; f++) {
+        if (decides_admission(*f) && json_is_object(json_object_get(route->policies, (*f)->path)))
+            return true;
+    }
+    return guard_modules_count(route) > 0;
+}
+
+bool restrictions_hold_responses(struct guard_settings s)
+{
+    for (row_cursor f = guard_settings_rows(); s.ns != NULL && *f != NULL; f++) {
+        if ((*f)->guard == POLICIES_AUTHENTICATES && guard_settings_section(s, (*f)->path) != NULL)
+            return true;
+    }
+    return s.route->guards != NULL || restrictions_has_own(s.route);
+}
+
+bool restrictions_guard_spellings(const struct model_route *route)
+{
+    return route->guards != NULL ||
+           (restrictions_has_own(route) && !restrictions_accepts(&route->tags, "guard_spelling"));
+}
+
+bool restrictions_accepts(const struct model_strings *tags, const char *gap)
+{
+    for (size_t i = 0; i < tags->n; i++) {
+        if (str_starts(str_of(tags->v[i]), STR("accept:")) &&
+            strcmp(tags->v[i] + strlen("accept:"), gap) == 0)
+            return true;
+    }
+    return false;
+}
+
 static const char *public_name(const struct policies_field *f)
 {
     return f->alias != NULL ? f->alias : f->path + str_after_last(str_of(f->path), '.');
@@ -218,12 +253,10 @@ static const char *public_name(const struct policies_field *f)
 json_t *restrictions_names(struct guard_settings s)
 {
     json_t *names = json_array();
-    const bool responds_early =
-        s.route->guards == NULL && restrictions_responder(s, POLICIES_RESPONDS_EARLY) != NULL;
     for (const struct policy_schema *const *p = policy_schemas; *p != NULL; p++) {
         const struct policies_field *policy = (*p)->fields;
         const json_t *section = restricting(s, policy);
-        if (section == NULL || (responds_early && policy->guard == POLICIES_AUTHENTICATES))
+        if (section == NULL)
             continue;
         if ((*p)->add_guards != NULL)
             (*p)->add_guards(section, names);

@@ -9,8 +9,12 @@
 /* Stands for the guard modules in place of a policy's name. Compare it by address. */
 extern const char restrictions_guards[];
 
-/* A route with this tag omits the guard modules of other routes on purpose. */
+/* A route with this tag omits the guards of other routes on purpose. Its own cover only its paths. */
 #define RESTRICTIONS_BYPASS_TAG "accept:path_bypass"
+/* With this one it omits only their guard modules. */
+#define RESTRICTIONS_NO_GUARD_TAG "guard:false"
+/* Starts the tag of a translator's routes, whose guards do not cover each other. */
+#define RESTRICTIONS_SOURCE_TAG "guard-source:"
 
 /* A restriction that a route lacks. All members are borrowed. */
 struct restrictions_lack {
@@ -24,7 +28,7 @@ struct restrictions_query {
     struct guard_settings a;
     struct guard_settings b;
     const char *policy; /* compare only this one; NULL: all */
-    /* A policy that b has chosen may admit other callers than a's, but not omit a rule. It has
+    /* A policy that b has chosen may admit other callers than a's, but not anyone, nor omit a rule. It has
      * chosen its own policies, except those that equal these. May be NULL. */
     const json_t *inherited;
     bool inherits_false; /* a "false" among those is not its choice either */
@@ -47,6 +51,18 @@ const char *restrictions_responder(struct guard_settings s, enum policies_respon
 
 /* Returns true if the route rejects every request, or has a fixed response that guarded has not. */
 bool restrictions_turns_away(struct guard_settings s, struct guard_settings guarded);
+
+/* Returns true if the route's early responses wait for its limits, its login and its guard modules. */
+bool restrictions_hold_responses(struct guard_settings s);
+
+/* Returns true if the route has an access, auth or guard module of its own. */
+bool restrictions_has_own(const struct model_route *route);
+
+/* Returns true if other spellings must not bypass the route, whatever the server's settings say. */
+bool restrictions_guard_spellings(const struct model_route *route);
+
+/* Returns true if there is the tag "accept:GAP". */
+bool restrictions_accepts(const struct model_strings *tags, const char *gap);
 
 /* Returns a new array of the ways in which the route keeps anonymous clients out, such as "jwt". */
 json_t *restrictions_names(struct guard_settings s) __attribute__((warn_unused_result));

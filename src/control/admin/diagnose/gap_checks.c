@@ -4,7 +4,6 @@
 #include "control/admin/diagnose/node_gather.h"
 #include "core/base/container.h"
 #include "state/change/gaps/guard_gaps.h"
-#include "state/change/gaps/spelling_check.h"
 
 struct job {
     struct findings *findings;
@@ -40,17 +39,11 @@ json_t *gap_checks_namespace(struct gap_scope *scope, const struct model_resourc
                              struct findings *f)
 {
     struct job j = {.findings = f};
-    struct spelling_check_result spelling;
     const struct str name = str_of(ns->namespace.name);
     guard_gaps_check_resource(ns, report, &j);
     node_gather_each_in(scope->read, MODEL_SERVICE, name, on_service, &j);
     node_gather_each_in(scope->read, MODEL_DOMAIN, name, on_domain, scope);
     j.reported = json_object();
     guard_gaps_check_routes(scope, report, &j);
-    for (size_t i = 0; i < scope->n; i++) {
-        const struct findings_subject route = {"route", name, str_of(scope->v[i].model->name)};
-        if (spelling_check_run(scope, i, &spelling))
-            (void)findings_add(f, FINDINGS_GUARD_SPELLING, route, "%s", spelling.text);
-    }
     return j.reported;
 }

@@ -6,6 +6,7 @@
 #include "config/model/modules/guard_modules.h"
 #include "config/model/modules/namespace_modules.h"
 #include "config/model/policies/policies.h"
+#include "config/model/policies/restrictions.h"
 #include "config/model/roles.h"
 #include "config/model/routes/backends.h"
 #include "config/model/services/service_sharing.h"
@@ -33,6 +34,7 @@ struct chain {
     json_t *backends;
     const struct model_strings *modules; /* with those of the namespace, and the guards */
     size_t namespace_module_count;
+    bool holds_responses;
 };
 
 static struct model_resource *load(const struct chain *c, enum model_kind kind, struct str ns,
@@ -161,7 +163,7 @@ static bool runs_after_modules(const struct policy *p, unsigned id)
 /* Returns true for a response that waits for the route's guards. */
 static bool is_held(const struct chain *c, enum policy_hook hook, const char *name)
 {
-    return c->route->guards != NULL && hook == POLICY_EARLY_RESPONSE &&
+    return c->holds_responses && hook == POLICY_EARLY_RESPONSE &&
            (strcmp(name, "respond") == 0 || strcmp(name, "redirect") == 0);
 }
 
@@ -312,7 +314,8 @@ static void add_backends(struct chain *c, const struct policy *p)
 json_t *route_chain_describe(const struct admin_request *rq, struct store_read *read,
                              const struct model_resource *route)
 {
-    struct chain c = {rq, read, route, &route->route, NULL, json_array(), &route->route.modules, 0};
+    struct chain c = {
+        rq, read, route, &route->route, NULL, json_array(), .modules = &route->route.modules};
     struct model_resource *ns = load(&c, MODEL_NAMESPACE, STR(""), str_of(c.route->ns));
     struct policy *p =
         policy_create(rq->admin->options.policies, ns != NULL ? &ns->namespace : NULL, c.route);
@@ -321,6 +324,8 @@ json_t *route_chain_describe(const struct admin_request *rq, struct store_read *
     c.modules = &merged->modules;
     c.namespace_module_count = merged->namespace_module_count;
     c.inherited = ns != NULL ? ns->namespace.policies : NULL;
+    c.holds_responses = restrictions_hold_responses(
+        (struct guard_settings){c.route, ns != NULL ? &ns->namespace : NULL});
     add_backends(&c, p);
     json_t *chain = json_pack("{s:o, s:o, s:o, s:o, s:o}", "listeners", listeners_of(&c), "domains",
                               domains_of(&c), "steps", steps_of(&c, p), "disabledPolicies",

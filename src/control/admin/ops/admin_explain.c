@@ -1,5 +1,5 @@
-/* A temporary catalog gets the stored namespaces and domains, and the routes that have the path, or
- * all routes if the path has other readings. It then selects with the code that the workers use. */
+/* A temporary catalog gets the stored namespaces and domains, and the routes of the request's
+ * namespace or listener. It then selects with the code that the workers use. */
 #include "control/admin/ops/admin_explain.h"
 
 #include <stdlib.h>
@@ -7,7 +7,6 @@
 #include "config/model/model_listener.h"
 #include "config/model/policies/policies.h"
 #include "config/routing/path_ambiguity.h"
-#include "config/routing/path_readings.h"
 #include "config/routing/route_explain.h"
 #include "control/admin/admin_authz.h"
 #include "control/admin/admin_job.h"
@@ -39,8 +38,8 @@ struct job {
     struct catalog *catalog;
     const char *listener; /* of the URL's port and host; NULL: none */
     uint64_t deadline_ns;
-    bool has_readings;                  /* the routes of other paths matter too */
-    enum model_kind kind;               /* being loaded */
+    struct policy_table policies; /* those that take part in routing; the others are not compiled */
+    enum model_kind kind;         /* being loaded */
     VEC_OF(const struct model_route *); /* those with the path; the catalog owns them */
 };
 
@@ -51,25 +50,13 @@ static bool is_late(const struct job *j)
 
 /* --- loading --- */
 
-/* Keeps the sections that take part in routing. The others would only cost time. */
-static void reduce_policies(const struct policy_table *table, struct model_resource *r)
-{
-    json_t **policies = policies_of(r);
-    for (unsigned id = 0; policies != NULL && id < table->count; id++) {
-        if (table->types[id]->route_method == NULL)
-            (void)json_object_del(*policies, table->types[id]->section);
-    }
-}
-
 /* Returns NULL for a resource that workers do not serve either. */
 static struct model_resource *decode(const struct job *j, struct str value)
 {
     struct err e = {0};
     struct model_resource *r = model_decode_stored(j->kind, store_value_json(value), &e);
-    if (r != NULL)
-        reduce_policies(j->admin.options.policies, r);
     if (r != NULL && r->kind == MODEL_DOMAIN)
-        r->domain.cert[0] = r->domain.key[0] = r->domain.client_ca[0] = '\0';
+        r->domain.cert[0] = r->domain.key[0] = '\0';
     return r;
 }
 
@@ -97,24 +84,13 @@ static bool put_route(void *user, struct str key, struct str value)
     const bool is_served =
         r != NULL && (j->listener != NULL ? model_listener_has_route(j->listener, &r->route)
                                           : model_listener_uses_default_ports(&r->route));
-    if (is_served && (r->route.paths.n == 0 || route_explain_has_path(&r->route, j->input.path))) {
+    if (is_served && (r->route.paths.n == 0 || route_explain_has_path(&r->route, j->input.path)))
         vec_push(j, &r->route);
+    if (is_served)
         catalog_put(j->catalog, r);
-    } else if (is_served && j->has_readings) {
-        catalog_put(j->catalog, r);
-    } else {
+    else
         model_destroy(r);
-    }
     return !is_late(j);
-}
-
-/* The text search saves decoding. A false match only loads more routes. */
-static bool find_guards(void *user, struct str key, struct str value)
-{
-    struct job *j = user;
-    (void)key;
-    j->has_readings = j->has_readings || str_contains(store_value_json(value), STR("\"guards\":"));
-    return !j->has_readings;
 }
 
 /* ns may be empty: all namespaces. */
@@ -125,62 +101,6 @@ static void load(struct job *j, enum model_kind kind, struct str ns, store_each_
         stored_resource_each(j->read, &(struct model_ref){.kind = kind, .ns = ns}, fn, j);
     else
         stored_resource_each_of_kind(j->read, kind, fn, j);
-}
-
-/* --- ambiguous paths --- */
-
-/* A route and its namespace as they are stored, because the catalog's copies lack policies. */
-struct stored {
-    struct model_resource *route;
-    struct model_resource *ns;
-    struct guard_settings settings;
-};
-
-static struct stored read_stored(const struct job *j, const struct catalog_route *r)
-{
-    const struct model_ref route = model_ref_of(r->resource);
-    struct stored s = {.route = admin_lookup_read(j->read, &route),
-                       .ns = admin_lookup_read(j->read, &(struct model_ref){.kind = MODEL_NAMESPACE,
-                                                                            .name = route.ns})};
-    s.settings.route = s.route != NULL ? &s.route->route : r->model;
-    s.settings.ns = s.ns != NULL ? &s.ns->namespace : NULL;
-    return s;
-}
-
-static void stored_finish(struct stored *s)
-{
-    model_destroy(s->route);
-    model_destroy(s->ns);
-}
-
-static bool covers(struct path_ambiguity *a, void *other)
-{
-    struct stored own = read_stored(a->user, a->target);
-    struct stored wanted = read_stored(a->user, other);
-    const bool result = path_ambiguity_covers(a, own.settings, wanted.settings);
-    stored_finish(&own);
-    stored_finish(&wanted);
-    return result;
-}
-
-/* Returns the result of path_ambiguity_check(), and its route in *ret. */
-static enum router_result find_bypassed(struct job *j, const struct router *router,
-                                        const struct router_request *request,
-                                        const struct router_match *m,
-                                        const struct catalog_route **ret)
-{
-    struct path_ambiguity a = {.router = router,
-                               .request = request,
-                               .target = m->target,
-                               .options = j->admin.options.server.ambiguity_options,
-                               .covers = covers,
-                               .has_guards = catalog_route_has_guards,
-                               .user = j};
-    struct stored own = read_stored(j, m->target);
-    const enum router_result result = path_ambiguity_check(&a, m, own.settings);
-    stored_finish(&own);
-    *ret = a.bypassed;
-    return result;
 }
 
 /* --- the result --- */
@@ -236,23 +156,71 @@ static json_t *create_result(const struct job *j, const char *result, struct str
                      "others", "omitted", 0);
 }
 
-/* Turns the winner into the first of the others. */
-static void reject_ambiguous(const struct job *j, const struct catalog_route *bypassed, json_t *out)
+/* --- guards --- */
+
+struct rejection {
+    const char *code; /* NULL: none */
+    json_t *detail;
+};
+
+static bool covers(struct path_ambiguity *a, void *other)
 {
-    json_t *others = json_object_get(out, "others");
-    json_t *winner = json_object_get(out, "route");
-    const struct model_route *other = bypassed->model;
-    const bool is_named = may_read(j, str_of(other->ns));
-    (void)json_object_del(winner, "params");
-    json_put_string(winner, "reason", "ambiguous_path");
-    json_put(winner, "detail",
-             json_sprintf("the upstream could read the path as one of %s%s, which has other guards",
-                          is_named ? "route " : "a route in another namespace",
-                          is_named ? other->name : ""));
-    (void)json_array_insert(others, 0, winner);
-    json_put(out, "route", json_null());
-    json_put_string(out, "result", "ambiguous_path");
+    return path_ambiguity_covers(a, catalog_route_settings(a->target),
+                                 catalog_route_settings(other));
 }
+
+static json_t *describe_ambiguity(const struct job *j, const struct catalog_route *bypassed)
+{
+    const bool is_named = may_read(j, str_of(bypassed->model->ns));
+    return json_sprintf("the upstream could read the path as one of %s%s, which has other guards",
+                        is_named ? "route " : "a route in another namespace",
+                        is_named ? bypassed->model->name : "");
+}
+
+/* Makes the checks of proxy/request/proxy_guards.h. Returns false at their work limit. */
+static bool check_guards(const struct job *j, const struct router *router,
+                         const struct router_request *request, const struct router_match *m,
+                         struct rejection *ret)
+{
+    char text[GUARD_COVER_TEXT_SIZE];
+    const struct catalog_route *route = m->target;
+    struct guard_cover cover = catalog_route_cover(route, router);
+    struct path_ambiguity a = {.router = router,
+                               .request = request,
+                               .target = m->target,
+                               .options = j->admin.options.server.ambiguity_options,
+                               .covers = covers,
+                               .cover = &cover};
+    if ((route->guard_checks & CATALOG_ROUTE_NEEDS_CERTIFICATE) != 0 && j->listener == NULL &&
+        catalog_lookup_client_ca(j->catalog, request->head->host) == NULL) {
+        *ret = (struct rejection){"path_guarded", json_string("it needs " GUARD_CLAIM_CERTIFICATE)};
+        return true;
+    }
+    enum router_result result = guard_cover_check(&cover, request, m->pattern);
+    if (result == ROUTER_FOUND) {
+        *ret = (struct rejection){"path_guarded",
+                                  json_sprintf("it needs %s", guard_cover_describe(&cover, text))};
+    } else if (result == ROUTER_NO_PATH) {
+        result = path_ambiguity_check(&a, m, cover.own);
+        if (result == ROUTER_FOUND)
+            *ret = (struct rejection){"ambiguous_path", describe_ambiguity(j, a.bypassed)};
+    }
+    return result != ROUTER_TOO_COMPLEX;
+}
+
+/* Turns the winner into the first of the others. */
+static void reject(struct rejection why, json_t *out)
+{
+    json_t *winner = json_object_get(out, "route");
+    (void)json_object_del(winner, "params");
+    json_put_string(winner, "reason", why.code);
+    json_put_shared(winner, "detail", why.detail);
+    (void)json_array_insert(json_object_get(out, "others"), 0, winner);
+    json_put(out, "route", json_null());
+    json_put_string(out, "result", why.code);
+}
+
+/* --- the explanation --- */
 
 /* Returns NULL if the caller may not read the winner. */
 static json_t *explain(struct job *j, const struct router *router, const char *ns)
@@ -266,17 +234,18 @@ static json_t *explain(struct job *j, const struct router *router, const char *n
         .head = head, .method = head->method, .path = j->input.path, .client = j->input.client};
     struct router_match m __attribute__((uninitialized));
     if (str_eq(head->method, STR("OPTIONS")))
-        catalog_preflight_resolve(j->admin.options.policies, router, &request);
-    const struct catalog_route *bypassed = NULL;
+        catalog_preflight_resolve(&j->policies, router, &request);
+    struct rejection rejection = {0};
     enum router_result result = router_select(router, &request, &m);
-    if (result == ROUTER_FOUND && j->has_readings &&
-        find_bypassed(j, router, &request, &m, &bypassed) == ROUTER_TOO_COMPLEX)
+    if (result == ROUTER_FOUND && !check_guards(j, router, &request, &m, &rejection))
         result = ROUTER_TOO_COMPLEX;
     const struct model_route *winner =
         result == ROUTER_FOUND ? ((const struct catalog_route *)m.target)->model : NULL;
     ns = winner != NULL ? winner->ns : ns;
-    if (!may_read(j, str_of(ns)))
+    if (!may_read(j, str_of(ns))) {
+        json_decref(rejection.detail);
         return NULL;
+    }
     struct route_explain *x =
         route_explain_create(&request, winner, router_has_strict_methods(router));
     json_t *out = create_result(j, results[result], request.method);
@@ -290,8 +259,9 @@ static json_t *explain(struct job *j, const struct router *router, const char *n
         json_put(out, "allow", json_string(allow));
     }
     add_others(j, x, winner, out);
-    if (bypassed != NULL)
-        reject_ambiguous(j, bypassed, out);
+    if (rejection.code != NULL)
+        reject(rejection, out);
+    json_decref(rejection.detail);
     route_explain_destroy(x);
     return out;
 }
@@ -382,16 +352,21 @@ static void work(struct admin_job *job, struct store_read *read)
 {
     struct job *j = container_of(job, struct job, admin);
     const struct catalog_options options = {.default_namespace = job->options.default_namespace,
-                                            .policies = job->options.policies};
+                                            .policies = &j->policies};
+    const struct policy_table *all = job->options.policies;
+    const struct policy_type **types = mem_calloc(all->count + 1, sizeof(*types));
     j->read = read;
-    j->has_readings =
-        job->options.server.ambiguity_options != 0 || path_readings_steps(j->input.path) != 0;
+    j->policies = (struct policy_table){.types = types};
+    for (unsigned id = 0; id < all->count; id++) {
+        if (all->types[id]->route_method != NULL)
+            types[j->policies.count++] = all->types[id];
+    }
     j->deadline_ns = now_mono_ns() + TIMEOUT_S * (uint64_t)NS_PER_S;
-    load(j, MODEL_ROUTE, STR(""), find_guards);
     j->catalog = catalog_create(NULL, &options);
     j->result = explain_host(j);
     j->has_timed_out = is_late(j);
     catalog_destroy(j->catalog);
+    free(types);
     vec_finish(j);
 }
 

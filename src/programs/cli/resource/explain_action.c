@@ -84,6 +84,7 @@ static bool add_outcome(struct buf *b, const json_t *data)
         {"method_not_allowed", "405: only other methods have a route: "},
         {"no_namespace", "404: no namespace serves this host"},
         {"ambiguous_path", "400: the path is ambiguous"},
+        {"path_guarded", "403: the route lacks a guard of the path"},
         {"path_match_limit", "500: route matching exceeds its work limit"},
         {"host_match_limit", "503: host matching exceeds its work limit"},
     };
@@ -128,7 +129,7 @@ static void print_routes(const json_t *data)
     json_each (route, others) {
         const struct str reason = json_text_member(route, "reason");
         const char *verdict = str_starts(reason, STR("outranked")) ? "loses" : "no match";
-        add_row(t, route, str_eq(reason, STR("ambiguous_path")) ? "rejects" : verdict);
+        add_row(t, route, str_eq(reason, json_text_member(data, "result")) ? "rejects" : verdict);
     }
     (void)putchar('\n');
     table_print(t, terminal_width());

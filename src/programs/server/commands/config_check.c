@@ -17,10 +17,12 @@
 #include "programs/server/control/compile_pool.h"
 #include "programs/server/control/compile_setup.h"
 #include "proxy/setup/change_setup.h"
+#include "state/change/gaps/closed_routes.h"
 #include "state/change/gaps/removed_guards.h"
 #include "state/commit/local_engine.h"
 #include "state/commit/store_damage.h"
 #include "state/store/store_check.h"
+#include "state/store/store_marker.h"
 
 struct dry_run {
     struct loop *loop;
@@ -83,6 +85,10 @@ static void on_initialized(void *user, const struct err *e)
         removed_guards_log(r->store, r->before, r->found.removed);
         init_gaps_log(r->store, r->config);
     }
+    /* UNTIL 0.4: a failed check also makes 0.3.0 reject a live upgrade. */
+    if (r->ok && r->config->storage == CONFIG_STORAGE_FILE &&
+        store_marker_is_of_last_release(r->config->storage_dir))
+        r->ok = closed_routes_check_upgrade(r->store);
     engine_close(r->engine, on_engine_closed, r);
 }
 

@@ -203,11 +203,13 @@ static const struct policies_field fields[] = {
      .doc = "further accepted iss claims; each issuer has its own keys, unless jwksUri or secret "
             "is set"},
     {.path = "auth.jwt.audience",
+     .guard = POLICIES_SOURCE,
      .type = POLICIES_STRING,
      .max = POLICIES_STRING_MAX,
      .doc = "value that the aud claim must contain; required unless audiences, resource or "
             "allowAnyAudience is set"},
     {.path = "auth.jwt.audiences",
+     .guard = POLICIES_SOURCE,
      .type = POLICIES_STRINGS,
      .max = POLICIES_STRING_MAX,
      .doc = "further accepted audiences; the token needs one of them"},
@@ -219,6 +221,7 @@ static const struct policies_field fields[] = {
      .doc = "claims that can hold the audience, such as aud and client_id; the first one that the "
             "token has counts"},
     {.path = "auth.jwt.allowAnyAudience",
+     .guard = POLICIES_SOURCE,
      .type = POLICIES_BOOL,
      .default_value = "false",
      .doc = "do not check the audience; tokens for the issuer's other applications are then "

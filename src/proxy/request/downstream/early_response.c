@@ -28,7 +28,7 @@ enum proxy_action early_response_send(struct proxy_request *r, uint16_t status,
     if (r->step != PROXY_EARLY_RESPONSE)
         return send_now(r, status, headers, body);
     const bool has_middleware = catalog_route_has_middleware(r->route);
-    if (!has_middleware && r->route->merged == NULL && r->route->model->guards == NULL)
+    if (!has_middleware && r->route->merged == NULL && !r->route->holds_responses)
         return send_now(r, status, headers, body);
     r->held = arena_alloc(&r->down->arena, sizeof(*r->held));
     if (r->held == NULL)
@@ -42,7 +42,7 @@ enum proxy_action early_response_hold(struct proxy_request *r)
 {
     r->held->policy = r->deciding_policy; /* a failure from here on is not that policy's */
     r->deciding_policy = 0;
-    if (r->route->model->guards != NULL)
+    if (r->route->holds_responses)
         return proxy_request_jump(r,
                                   r->route->limits != NULL ? PROXY_ROUTE_LIMITS : PROXY_BODY_LIMIT);
     const enum proxy_action action = proxy_upload_check_length(r);

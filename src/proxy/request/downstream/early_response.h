@@ -1,5 +1,5 @@
 /* Early response: the response of the respond or redirect policy. If the namespace has modules, it
- * is held while their requestModifiers run. On a route with "guards", it also waits for route
+ * is held while their requestModifiers run. On a route with a guard, it also waits for route
  * limits, authentication and guard modules. The route's other modules never run. */
 #ifndef PROXY_REQUEST_DOWNSTREAM_EARLY_RESPONSE_H
 #define PROXY_REQUEST_DOWNSTREAM_EARLY_RESPONSE_H

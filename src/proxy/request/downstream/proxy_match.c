@@ -21,9 +21,9 @@
 #include "proxy/request/forward/proxy_hops.h"
 #include "proxy/request/observe/proxy_series.h"
 #include "proxy/request/observe/proxy_trace.h"
-#include "proxy/request/proxy_ambiguity.h"
 #include "proxy/request/proxy_backend.h"
 #include "proxy/request/proxy_error.h"
+#include "proxy/request/proxy_guards.h"
 #include "proxy/request/proxy_listener.h"
 #include "proxy/request/proxy_policy.h"
 
@@ -104,6 +104,7 @@ static void use_namespace_of_route(struct proxy_request *r)
     const struct catalog_route *route = m.target;
     *r->ns = *catalog_lookup_namespace(r->proxy->catalog, str_of(route->model->ns));
     r->ns->router = router;
+    r->ns->has_guarded_neighbors = catalog_lookup_has_guarded_namespace(r->proxy->catalog);
 }
 
 /* Rejects a misdirected request, or sets r->ns to the namespace of the route that will match. r->ns
@@ -242,10 +243,8 @@ enum proxy_action proxy_match_route(struct proxy_request *r)
         action = bind_route(r, &request, &m);
         if (r->claims != NULL && action == PROXY_NEXT)
             action = proxy_access_check_claims(r, &request);
-        if (action == PROXY_NEXT &&
-            (!r->is_plain_path || r->proxy->options.ambiguity_options != 0 ||
-             router_may_guard(r->ns->router, r->path)))
-            action = proxy_ambiguity_check(r, &request, &m);
+        if (action == PROXY_NEXT)
+            action = proxy_guards_check(r, &request, &m);
         break;
     case ROUTER_NO_PATH:
         action =

@@ -1,11 +1,12 @@
 #include "proxy/request/modules/module_bypass.h"
 
-#include "core/base/log.h"
 #include "core/credentials/credential.h"
 #include "proxy/catalog/catalog_lookup.h"
 #include "proxy/catalog/catalog_route.h"
 #include "proxy/request/modules/module_next.h"
 #include "proxy/request/proxy_ambiguity.h"
+#include "proxy/request/proxy_error.h"
+#include "proxy/request/proxy_guards.h"
 #include "proxy/request/proxy_listener.h"
 
 /* Routes match the client's headers, not those that the gateway adds or removes. So this applies
@@ -31,19 +32,6 @@ static bool apply_changes(const struct proxy_request *r, const struct http_heade
     return true;
 }
 
-/* With stripPath, a path outside the prefix reaches the upstream like that path below the prefix. */
-static enum router_result find(const struct proxy_request *r, const struct http_head *head,
-                               struct str path, struct str prefix, const struct catalog_route **ret)
-{
-    const enum router_result result = proxy_ambiguity_find_bypass(r, head, path, ret);
-    if (result != ROUTER_NO_PATH || prefix.len == 0 || !str_eq(path, r->upstream_path))
-        return result;
-    if (!arena_printf(&r->down->arena, &path, "%.*s%.*s", (int)prefix.len, prefix.p, (int)path.len,
-                      path.p))
-        return ROUTER_TOO_COMPLEX;
-    return proxy_ambiguity_find_bypass(r, head, path, ret);
-}
-
 static struct str describe(const struct proxy_request *r, struct str path,
                            const struct catalog_route *other)
 {
@@ -56,6 +44,41 @@ static struct str describe(const struct proxy_request *r, struct str path,
                       is_own ? other->model->name : ""))
         return (struct str){0};
     return credential_mask(text, a);
+}
+
+typedef bool (*bypass_fn)(const struct proxy_request *r, const struct http_head *head,
+                          struct str path, struct str *detail);
+
+/* Middleware must not skip the limits and modules of another route either. */
+static bool skips_settings(const struct proxy_request *r, const struct http_head *head,
+                           struct str path, struct str *detail)
+{
+    const struct catalog_route *other = NULL;
+    if (proxy_guards_are_bypassed(r, head, path, detail))
+        return true;
+    const enum router_result result = proxy_ambiguity_find_bypass(r, head, path, &other);
+    if (result == ROUTER_FOUND)
+        *detail = describe(r, path, other);
+    return result != ROUTER_NO_PATH;
+}
+
+struct change {
+    const struct http_head *head;
+    struct str path;
+    struct str prefix; /* that stripPath removes */
+    bypass_fn is_bypass;
+};
+
+/* With stripPath, a path outside the prefix reaches the upstream like that path below the prefix. */
+static bool find(const struct proxy_request *r, struct change c, struct str *detail)
+{
+    if (c.is_bypass(r, c.head, c.path, detail))
+        return true;
+    if (c.prefix.len == 0 || !str_eq(c.path, r->upstream_path))
+        return false;
+    return !arena_printf(&r->down->arena, &c.path, "%.*s%.*s", (int)c.prefix.len, c.prefix.p,
+                         (int)c.path.len, c.path.p) ||
+           c.is_bypass(r, c.head, c.path, detail);
 }
 
 static bool has_same_headers(const struct http_headers *a, const struct http_headers *b)
@@ -90,22 +113,20 @@ bool module_bypass_is_found(const struct proxy_request *r, struct str path, stru
         (!keeps_query &&
          !arena_printf(&r->down->arena, &head.target, "/?%.*s", (int)r->query.len, r->query.p)))
         return true;
-    const struct catalog_route *other = NULL;
-    const enum router_result result = find(r, &head, path, before->stripped_prefix, &other);
-    if (result == ROUTER_FOUND)
-        *detail = describe(r, path, other);
-    return result != ROUTER_NO_PATH;
+    return find(r, (struct change){&head, path, before->stripped_prefix, skips_settings}, detail);
 }
 
-void module_bypass_warn(struct proxy_request *r)
+enum proxy_action module_bypass_check(struct proxy_request *r, struct str path,
+                                      struct str first_method)
 {
-    const struct str path = r->script->path;
-    const struct catalog_route *other = NULL;
-    if (r->route->has_logged_bypass || str_eq(path, r->path) ||
-        find(r, r->down->request, path, r->stripped_prefix, &other) != ROUTER_FOUND)
-        return;
-    r->route->has_logged_bypass = true;
-    const struct str text = describe(r, path, other);
-    log_warn("proxy", "route %s/%s: %.*s; the request skips them, which middleware() would prevent",
-             r->route->model->ns, r->route->model->name, STR_ARG(text));
+    if (str_eq(path, r->path) && str_eq(r->method, first_method))
+        return PROXY_NEXT;
+    struct http_head head = *r->down->request;
+    struct str detail = {0};
+    head.method = r->method;
+    if (!find(r, (struct change){&head, path, r->stripped_prefix, proxy_guards_are_bypassed},
+              &detail))
+        return PROXY_NEXT;
+    return proxy_error_reject(r, PROXY_CODE_PATH_GUARDED,
+                              "a module changed the request to one with further guards", detail);
 }

@@ -6,10 +6,12 @@
 #include "proxy/request/proxy_request.h"
 
 /* Returns true unless r, as middleware has changed it, certainly selects no route with a further
- * guard. path is normalized. *detail gets a text for the log, or stays. */
+ * guard, limit or module. path is normalized. *detail gets a text for the log, or stays. */
 bool module_bypass_is_found(const struct proxy_request *r, struct str path, struct str *detail);
 
-/* Logs the first path of a route with which a requestModifier or program bypasses a guard. */
-void module_bypass_warn(struct proxy_request *r);
+/* Rejects r if another form of module has given it the path or the method of a guard that it has not
+ * passed. first_method is the one with which the module got it. */
+enum proxy_action module_bypass_check(struct proxy_request *r, struct str path,
+                                      struct str first_method);
 
 #endif

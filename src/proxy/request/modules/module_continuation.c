@@ -6,6 +6,7 @@
 #include "proxy/request/forward/proxy_headers.h"
 #include "proxy/request/forward/proxy_upload.h"
 #include "proxy/request/modules/module_buffer.h"
+#include "proxy/request/modules/module_bypass.h"
 #include "proxy/request/modules/module_call.h"
 #include "proxy/request/modules/module_next.h"
 #include "proxy/request/modules/proxy_fallback.h"
@@ -25,6 +26,7 @@ struct module_continuation {
 
     struct str service; /* NUL-terminated; empty: none */
     struct str path;    /* that matched the route */
+    struct str method;
     struct str raw_path;
     struct str removed_authorization;
     struct router_param *params;
@@ -96,6 +98,7 @@ struct module_continuation *module_continuation_save(const struct proxy_request 
         return NULL;
     struct module_continuation *c = arena_alloc(a, sizeof(*c));
     if (c == NULL || at->stripped > r->path.len || !arena_copy(a, r->path, &c->path) ||
+        !arena_copy(a, r->down->request->method, &c->method) ||
         !arena_copy(a, x->raw_path, &c->raw_path) ||
         !arena_copy(a, r->removed_authorization, &c->removed_authorization) ||
         !copy_params(a, r, c) ||
@@ -262,6 +265,8 @@ enum proxy_action module_continuation_begin(struct proxy_request *r,
         action = proxy_upload_check_length(r);
     if (action == PROXY_NEXT && r->is_nested)
         action = module_next_enter(r);
+    else if (action == PROXY_NEXT)
+        action = module_bypass_check(r, r->modules->fetched_path, c->method);
     if (action != PROXY_NEXT)
         return action;
     return proxy_request_jump(r, module_buffer_wants_request(r) ? PROXY_BUFFER_REQUEST

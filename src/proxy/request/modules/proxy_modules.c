@@ -267,6 +267,14 @@ static enum proxy_action reject_request(struct proxy_request *r)
                                      "module produced an invalid request", no_detail);
 }
 
+static enum proxy_action check_guards(struct proxy_request *r)
+{
+    const struct script_exchange *x = &r->modules->x;
+    const struct str method = r->down->request->method;
+    return x->path_written || x->method.p != method.p ? module_bypass_check(r, x->path, method)
+                                                      : PROXY_NEXT;
+}
+
 enum proxy_action proxy_modules_request_modified(struct proxy_request *r)
 {
     const struct proxy_modules *m = r->modules;
@@ -282,9 +290,8 @@ enum proxy_action proxy_modules_request_modified(struct proxy_request *r)
     if (r->held != NULL)
         return proxy_request_has_next(r) ? PROXY_NEXT
                                          : proxy_request_jump(r, PROXY_RELEASE_RESPONSE);
-    if (m->x.path_written && !proxy_request_has_middleware(r))
-        module_bypass_warn(r);
-    return m->has_chosen_service ? module_retry_check_service(r) : PROXY_NEXT;
+    const enum proxy_action action = proxy_request_has_middleware(r) ? PROXY_NEXT : check_guards(r);
+    return action == PROXY_NEXT && m->has_chosen_service ? module_retry_check_service(r) : action;
 }
 
 enum proxy_action proxy_modules_fetch_upstream(struct proxy_request *r)
@@ -304,8 +311,9 @@ enum proxy_action proxy_modules_upstream_fetched(struct proxy_request *r)
         return module_reject_or_respond(r);
     if (!apply_changes(r))
         return reject_request(r);
-    if (m->outcome.text.len == 0)
-        return PROXY_NEXT;
+    const enum proxy_action action = check_guards(r);
+    if (action != PROXY_NEXT || m->outcome.text.len == 0)
+        return action;
     struct err e;
     if (upstream_url_parse(a, m->outcome.text, &r->attempt.module_url, &e) != ERR_OK) {
         struct str detail = {0};

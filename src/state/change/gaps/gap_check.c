@@ -25,16 +25,6 @@ struct guard_settings gap_check_namespace(const struct gap_check *c)
     return (struct guard_settings){&plain, c->scope->ns};
 }
 
-bool gap_check_accepts(const struct model_strings *tags, const char *gap)
-{
-    for (size_t i = 0; i < tags->n; i++) {
-        if (str_starts(str_of(tags->v[i]), STR("accept:")) &&
-            strcmp(tags->v[i] + strlen("accept:"), gap) == 0)
-            return true;
-    }
-    return false;
-}
-
 bool gap_check_is_public(const struct model_route *route)
 {
     return model_strings_has(&route->tags, "public") ||

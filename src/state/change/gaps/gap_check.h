@@ -5,7 +5,7 @@
 
 #include "state/change/gaps/gap_scope.h"
 
-enum { GAP_CHECK_TEXT_SIZE = 900 };
+enum { GAP_CHECK_TEXT_SIZE = 1100 };
 
 struct gap_check {
     /* Of a route: */
@@ -18,7 +18,6 @@ struct gap_check {
     const json_t *policies; /* of the route or the namespace itself */
     const struct model_service *service;
 
-    const char *gap; /* the one that is sought */
     char field[64];
     char text[GAP_CHECK_TEXT_SIZE];
 };
@@ -29,9 +28,6 @@ bool gap_check_found(struct gap_check *c, const char *field, const char *fmt, ..
 
 /* Returns the settings of a route that has only those of the namespace. */
 struct guard_settings gap_check_namespace(const struct gap_check *c);
-
-/* Returns true if there is the tag "accept:GAP". */
-bool gap_check_accepts(const struct model_strings *tags, const char *gap);
 
 /* Returns true if the route's tag or its condition on clients says who may use it. */
 bool gap_check_is_public(const struct model_route *route);

@@ -5,7 +5,6 @@
 #include "config/model/model_listener.h"
 #include "config/routing/path_overlap.h"
 #include "config/routing/path_pattern.h"
-#include "config/routing/route_explain.h"
 #include "core/codec/http/http_head.h"
 #include "state/change/gaps/gap_target.h"
 
@@ -13,7 +12,6 @@ enum {
     PATH_MAX_BYTES = ROUTE_TARGET_PATH_MAX,
     HOST_SIZE = 260,
     METHODS_MAX = 6,
-    RANKS_MAX = 8,
     VARIANTS = PATH_OVERLAP_VARIANTS,
     SEARCHES_MAX = 20000
 };
@@ -29,6 +27,8 @@ struct search {
     size_t method_count;
     struct route_samples_request sample;
     size_t side; /* the route that a path is sought for */
+    bool ignores_guarded_methods;
+    size_t closed; /* samples that got 403 */
 };
 
 typedef bool (*path_fn)(struct search *s, struct str path);
@@ -55,7 +55,7 @@ static bool find_host(struct search *s)
 static void add_method(struct search *s, const char *method)
 {
     bool is_common = method[0] != '*' && s->method_count < METHODS_MAX;
-    for (size_t side = 0; side < 2; side++) {
+    for (size_t side = s->ignores_guarded_methods ? 1 : 0; side < 2; side++) {
         const struct model_strings *own = &s->routes[side]->model->methods;
         is_common &= model_strings_has(own, method) || model_strings_has(own, "*") ||
                      (strcmp(method, "HEAD") == 0 && model_strings_has(own, "GET"));
@@ -66,11 +66,21 @@ static void add_method(struct search *s, const char *method)
         s->methods[s->method_count++] = method;
 }
 
-/* Returns false if the routes have no request in common. Call end() in any case. */
-static bool begin(struct search *s, struct gap_probe *p, bool meets_conditions)
+/* The requests that a search sends. */
+enum requests {
+    OF_BOTH,
+    PLAIN,        /* the same, without their conditions */
+    OF_OTHER,     /* whatever the methods and conditions of the guarded route are */
+    OF_OTHER_MET, /* the same, with the conditions of both */
+};
+
+/* Returns false if there are no such requests. Call end() in any case. */
+static bool begin(struct search *s, struct gap_probe *p, enum requests which)
 {
     struct route_samples *all = gap_scope_samples(p->scope);
-    *s = (struct search){.probe = p, .routes = {&all->routes[p->guarded], &all->routes[p->other]}};
+    *s = (struct search){.probe = p,
+                         .routes = {&all->routes[p->guarded], &all->routes[p->other]},
+                         .ignores_guarded_methods = which >= OF_OTHER};
     s->router = route_samples_common_router(all, s->routes[0], s->routes[1]);
     const bool has_host = find_host(s);
     add_method(s, "GET");
@@ -80,9 +90,10 @@ static bool begin(struct search *s, struct gap_probe *p, bool meets_conditions)
             add_method(s, s->routes[side]->model->methods.v[i]);
     }
     add_method(s, "DELETE");
+    add_method(s, "PUT");
     route_samples_request_init(&s->sample, str_of(s->host[0] != '\0' ? s->host : "zq7.invalid"));
-    if (meets_conditions)
-        route_samples_request_meet(&s->sample, s->routes[1], s->routes[0]);
+    if (which != PLAIN)
+        route_samples_request_meet(&s->sample, s->routes[1], s->routes[which == OF_OTHER]);
     return s->router != NULL && has_host && s->method_count > 0;
 }
 
@@ -92,14 +103,9 @@ static bool end(struct search *s, bool result)
     return result;
 }
 
-static bool may_overlap(const struct gap_probe *p)
-{
-    return gap_terms_may_overlap(gap_probe_guarded(p), gap_probe_other(p));
-}
-
 static bool may_search(const struct search *s)
 {
-    return s->probe->scope->searches++ < SEARCHES_MAX;
+    return s->probe->scope->searches++ < SEARCHES_MAX || s->probe->scope->is_exhaustive;
 }
 
 static struct route_samples_route *winner_of(struct search *s, struct str path,
@@ -107,11 +113,6 @@ static struct route_samples_route *winner_of(struct search *s, struct str path,
 {
     s->sample.request.path = path;
     return router_select(s->router, &s->sample.request, m) == ROUTER_FOUND ? m->target : NULL;
-}
-
-static size_t index_of(const struct search *s, const struct route_samples_route *r)
-{
-    return (size_t)(r - s->probe->scope->samples.routes);
 }
 
 static void note_path(const struct search *s, size_t side, struct str path)
@@ -157,61 +158,89 @@ static bool try_overlap(struct search *s, const struct path_pattern *a,
     return found;
 }
 
-/* --- another route takes the request --- */
+/* --- the other route gets 403 --- */
 
-/* Removes each winner from the router, to see which route is next. */
-static bool is_taken(struct search *s, struct str path)
+/* Only the route's own policies count for the guarded one. */
+static struct guard_settings settings_of(const void *target)
 {
-    struct route_samples_route *removed[RANKS_MAX];
-    struct router_match m __attribute__((uninitialized));
-    struct route_samples_route *next = winner_of(s, path, &m);
-    size_t n = 0;
-    if (next != s->routes[1])
-        return false;
-    do {
-        removed[n++] = next;
-        route_samples_remove(s->router, next);
-        next = winner_of(s, path, &m);
-    } while (next != NULL && next != s->routes[0] && n < RANKS_MAX &&
-             s->probe->lacks_too(s->probe, index_of(s, next)));
-    while (n > 0)
-        route_samples_restore(s->router, removed[--n]);
-    if (next != s->routes[0])
-        return false;
-    note_path(s, 0, path_pattern_text(m.pattern));
-    note_path(s, 1, path);
-    return true;
+    return (struct guard_settings){.route = ((const struct route_samples_route *)target)->model};
 }
 
-bool gap_probe_taken(struct gap_probe *p)
+/* Returns FOUND if the other route gets 403 for the path, or NO_METHOD if it does not get the path. */
+static enum router_result send_to_other(struct search *s, struct str path)
+{
+    struct router_match m __attribute__((uninitialized));
+    struct guard_cover cover = {s->router, settings_of,
+                                .own = {s->routes[1]->model, s->probe->scope->ns}};
+    if (winner_of(s, path, &m) != s->routes[1])
+        return ROUTER_NO_METHOD;
+    const enum router_result result = guard_cover_check(&cover, &s->sample.request, m.pattern);
+    if (result == ROUTER_FOUND && s->closed++ == 0) {
+        note_path(s, 1, path);
+        (void)guard_cover_describe(&cover, s->probe->lack);
+    }
+    return result;
+}
+
+static bool is_served(struct search *s, struct str path)
+{
+    return send_to_other(s, path) == ROUTER_NO_PATH;
+}
+
+static bool is_closed(struct search *s, struct str path)
+{
+    return send_to_other(s, path) == ROUTER_FOUND;
+}
+
+/* Returns the cover of a guarded pattern if the other route may lack its guards on a pattern of its
+ * own, or NULL. pair selects the two patterns. */
+static struct path_pattern *lacked_cover(const struct search *s, size_t pair)
+{
+    const struct route_samples_route *guarded = s->routes[0];
+    if (guarded == s->routes[1])
+        return pair % guarded->n == pair / guarded->n ? guarded->v[pair % guarded->n] : NULL;
+    const struct guarded_paths_mark mark = {.rule = guarded->rule,
+                                            .pattern = guarded->v[pair % guarded->n],
+                                            .cover = guarded->covers.v[pair % guarded->n]};
+    struct guard_claim claim = {guarded->model, &mark,
+                                .own = {s->routes[1]->model, s->probe->scope->ns},
+                                .pattern = s->routes[1]->v[pair / guarded->n]};
+    return guard_claim_lacking(&claim).policy != NULL ? mark.cover : NULL;
+}
+
+bool gap_probe_closes_pattern(struct gap_probe *p)
 {
     struct search s;
     bool found = false;
-    if (!may_overlap(p))
-        return false;
-    const size_t pairs = begin(&s, p, true) ? s.routes[0]->n * s.routes[1]->n : 0;
-    for (size_t i = 0; !found && i < pairs && p->scope->searches <= SEARCHES_MAX; i++)
-        found = try_overlap(&s, s.routes[0]->v[i % s.routes[0]->n],
-                            s.routes[1]->v[i / s.routes[0]->n], is_taken);
+    const size_t pairs = begin(&s, p, OF_OTHER) ? s.routes[0]->n * s.routes[1]->n : 0;
+    s.method_count = 1;
+    for (size_t i = 0; !found && i < pairs && p->scope->searches <= SEARCHES_MAX; i++) {
+        const struct path_pattern *own = s.routes[1]->v[i / s.routes[0]->n];
+        const struct str folder = guarded_paths_folder(s.routes[0]->v[i % s.routes[0]->n]);
+        s.closed = 0;
+        found = str_starts(guarded_paths_folder(own), folder) && lacked_cover(&s, i) != NULL &&
+                !try_overlap(&s, own, own, is_served) && s.closed > 0;
+    }
     return end(&s, found);
 }
 
-static bool is_outside(struct search *s, struct str path)
-{
-    return route_explain_has_path(s->routes[1]->model, path) &&
-           !route_explain_has_path(s->routes[0]->model, path);
-}
-
-bool gap_probe_is_within(struct gap_probe *p)
+static bool closes_one_of(struct gap_probe *p, enum requests which)
 {
     struct search s;
-    (void)begin(&s, p, false); /* only the patterns count */
-    const size_t n = s.routes[1]->n;
-    bool is_within = true;
-    s.method_count = 1;
-    for (size_t i = 0; is_within && i < n; i++)
-        is_within = !try_overlap(&s, s.routes[1]->v[i], s.routes[1]->v[i], is_outside);
-    return end(&s, is_within);
+    bool found = false;
+    const size_t pairs = begin(&s, p, which) ? s.routes[0]->n * s.routes[1]->n : 0;
+    for (size_t i = 0; !found && i < pairs; i++) {
+        const struct path_pattern *cover = lacked_cover(&s, i);
+        found =
+            cover != NULL && try_overlap(&s, cover, s.routes[1]->v[i / s.routes[0]->n], is_closed);
+    }
+    return end(&s, found);
+}
+
+bool gap_probe_closes_any(struct gap_probe *p)
+{
+    return closes_one_of(p, OF_OTHER) ||
+           (p->scope->v[p->guarded].model->match.when != NULL && closes_one_of(p, OF_OTHER_MET));
 }
 
 /* --- another route reaches the same resource --- */
@@ -265,10 +294,11 @@ bool gap_probe_rewritten(struct gap_probe *p)
     struct search s;
     struct route_target targets[2];
     bool found = false;
-    if (!gap_target_shared(p->scope, gap_probe_guarded(p), gap_probe_other(p), targets) ||
+    if (!gap_target_shared(p->scope, p->scope->v[p->guarded].model, p->scope->v[p->other].model,
+                           targets) ||
         !gap_target_may_meet(targets))
         return false;
-    const bool meet = begin(&s, p, true);
+    const bool meet = begin(&s, p, OF_BOTH);
     memcpy(s.targets, targets, sizeof(targets));
     s.method_count = s.method_count < 2 ? s.method_count : 2;
     for (size_t from = 0; meet && from < 2; from++) {
@@ -286,102 +316,14 @@ bool gap_probe_rewritten(struct gap_probe *p)
     return end(&s, found);
 }
 
-/* --- the guarded route does not match --- */
-
-static bool is_same(const struct path_pattern *a, const struct path_pattern *b)
-{
-    return str_eq(path_pattern_canonical(a), path_pattern_canonical(b));
-}
-
-static bool falls_back(struct search *s, struct str path)
-{
-    struct router_match m __attribute__((uninitialized));
-    s->routes[1] =
-        route_explain_has_path(s->routes[0]->model, path) ? winner_of(s, path, &m) : NULL;
-    note_path(s, 1, path);
-    return s->routes[1] != NULL && s->routes[1] != s->routes[0];
-}
-
-static bool leaves_default_ports(const struct model_route *route)
-{
-    return route->match.hosts.n > 0 && !model_listener_uses_default_ports(route);
-}
-
-bool gap_probe_has_conditions(const struct model_route *route)
-{
-    return route->match.digest != 0 || leaves_default_ports(route);
-}
-
-/* A route on the default ports with the same host belongs to the same site, unless the listener has a
- * catch-all route of its own. */
-static bool falls_back_to_default_ports(struct search *s, const struct path_pattern *own)
-{
-    static const struct model_route plain;
-    const struct route_samples_route any = {.model = &plain};
-    if (!leaves_default_ports(s->routes[0]->model) || gap_probe_catch_all(s->probe) != NULL)
-        return false;
-    s->router = route_samples_common_router(&s->probe->scope->samples, &any, &any);
-    return try_overlap(s, own, own, falls_back) && s->routes[1]->model->match.hosts.n > 0;
-}
-
-bool gap_probe_fallback(struct gap_probe *p, size_t path, const char *method, bool *is_same_pattern)
-{
-    struct search s;
-    p->other = p->guarded;
-    if (!begin(&s, p, false) || path >= s.routes[0]->n)
-        return end(&s, false);
-    const struct path_pattern *own = s.routes[0]->v[path];
-    s.methods[0] = method;
-    s.method_count = 1;
-    if (!try_overlap(&s, own, own, falls_back) && !falls_back_to_default_ports(&s, own))
-        return end(&s, false);
-    p->other = index_of(&s, s.routes[1]);
-    *is_same_pattern = false;
-    for (size_t i = 0; i < s.routes[1]->n; i++)
-        *is_same_pattern |= is_same(s.routes[1]->v[i], own);
-    return end(&s, true);
-}
-
-static bool is_missed(struct search *s, struct str path)
-{
-    struct router_match m __attribute__((uninitialized));
-    note_path(s, 1, path);
-    return winner_of(s, path, &m) == s->routes[1] &&
-           route_explain_has_path(s->routes[0]->model, path);
-}
-
-bool gap_probe_missed(struct gap_probe *p, const char *method)
-{
-    struct search s;
-    bool found = false;
-    if (!may_overlap(p))
-        return false;
-    (void)begin(&s, p, false);
-    if (s.router == NULL || !find_host(&s))
-        return end(&s, false);
-    route_samples_request_meet(&s.sample, s.routes[1], s.routes[1]);
-    if (method != NULL) {
-        s.methods[0] = method;
-        s.method_count = 1;
-    }
-    const bool lists_method =
-        method != NULL && model_strings_has(&s.routes[1]->model->methods, method);
-    const size_t pairs = s.routes[0]->n * s.routes[1]->n;
-    for (size_t i = 0; !found && i < pairs && p->scope->searches <= SEARCHES_MAX; i++) {
-        const struct path_pattern *guarded = s.routes[0]->v[i % s.routes[0]->n];
-        const struct path_pattern *other = s.routes[1]->v[i / s.routes[0]->n];
-        found = !(lists_method && is_same(guarded, other)) &&
-                try_overlap(&s, guarded, other, is_missed);
-    }
-    return end(&s, found);
-}
+/* --- the rest of a site --- */
 
 const struct model_route *gap_probe_catch_all(struct gap_probe *p)
 {
     struct search s;
     struct router_match m __attribute__((uninitialized));
     const struct route_samples_route *winner = NULL;
-    (void)begin(&s, p, false);
+    (void)begin(&s, p, PLAIN);
     if (s.router != NULL && find_host(&s)) {
         s.sample.request.method = s.method_count > 0 ? str_of(s.methods[0]) : STR("GET");
         winner = winner_of(&s, STR("/zq7/zq7/zq7"), &m);

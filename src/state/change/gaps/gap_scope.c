@@ -215,6 +215,8 @@ struct gap_terms_route gap_scope_classify(struct gap_scope *s, size_t index)
 {
     struct gap_terms_route r = gap_scope_terms(s, index);
     const struct model_route *route = r.model;
+    if (s->is_exhaustive)
+        return (struct gap_terms_route){route, .is_guard = r.is_guard};
     json_t *endpoints = gap_scope_endpoints(s, route->ns, gap_scope_target(s, route)->service);
     r.is_host_wide |=
         json_string_length(json_object_iter_value(json_object_iter(endpoints))) > 0 ||
@@ -228,6 +230,7 @@ struct route_samples *gap_scope_samples(struct gap_scope *s)
         route_samples_init(&s->samples, s->n);
         for (size_t i = 0; i < s->n; i++)
             route_samples_add(&s->samples, s->v[i].model);
+        route_samples_add_guards(&s->samples);
     }
     return &s->samples;
 }
@@ -282,7 +285,7 @@ static void collect(void *user, uint32_t term)
         const size_t other = s->guards.v[at].route;
         bool is_new = other != l->index &&
                       (gap_scope_is_changed(s, other) || gap_scope_is_changed(s, l->index));
-        for (size_t i = 0; is_new && i < l->found.n; i++)
+        for (size_t i = 0; is_new && !s->is_exhaustive && i < l->found.n; i++)
             is_new = l->found.v[i] != other;
         if (is_new)
             vec_push(&l->found, other);
@@ -291,7 +294,9 @@ static void collect(void *user, uint32_t term)
 
 struct gap_scope_indexes gap_scope_guards_near(struct gap_scope *s, size_t index)
 {
-    struct lookup l = {.scope = s, .index = index, .left = NEIGHBORS_MIN + PAIRS_MAX / s->n};
+    struct lookup l = {.scope = s,
+                       .index = index,
+                       .left = s->is_exhaustive ? SIZE_MAX : NEIGHBORS_MIN + PAIRS_MAX / s->n};
     if (!s->guards.is_built)
         index_guards(s);
     if (s->guards.n > 0 && (s->guards.has_changed || gap_scope_is_changed(s, index))) {

@@ -39,14 +39,14 @@ struct gap_scope {
     const struct model_resource *(*find_decoded)(void *user, const struct model_ref *ref);
     void *user;
     struct change_server server;
-    json_t *claims; /* see gap_claims.h; may be NULL */
+    json_t *claims;     /* see gap_claims.h; may be NULL */
+    bool is_exhaustive; /* no work limit; only the paths make routes neighbors */
     VEC_OF(struct gap_scope_route);
 
     char mtls_domain[MODEL_NAME_MAX + 1]; /* one that requires a client certificate, or "" */
     char open_domain[MODEL_NAME_MAX + 1]; /* one that does not, or "" */
     struct mtls_hosts hosts;
-    size_t searches;  /* for sample requests, so far */
-    size_t spellings; /* the samples of the spelling check, so far */
+    size_t searches; /* for sample requests, so far */
 
     /* Private, and built on first use: */
     json_t *facts;
@@ -113,7 +113,7 @@ struct gap_scope_indexes {
 };
 
 /* Returns the guarded routes near a route, where one of the two has changed. The caller finishes the
- * result. Its size is bounded, so that the work for all routes is linear. */
+ * result. Unless the scope is exhaustive, its size is bounded, so that the work for all routes is linear. */
 struct gap_scope_indexes gap_scope_guards_near(struct gap_scope *s, size_t index);
 
 #endif

@@ -1,6 +1,5 @@
 #include "state/change/gaps/gap_terms.h"
 
-#include "config/model/modules/guard_modules.h"
 #include "config/model/policies/identity_headers.h"
 #include "config/model/policies/restrictions.h"
 #include "config/model/routes/backends.h"
@@ -22,24 +21,10 @@ struct place {
     void *user;
 };
 
-const char *gap_terms_guard_module(const struct model_route *route, const struct model_route *other)
-{
-    static const char *const guards[] = {"dgate:waf", "dgate:webhook"};
-    for (size_t i = 0; i < ARRAY_LEN(guards); i++) {
-        if (model_strings_has(&route->modules, guards[i]) &&
-            (other == NULL || (!model_strings_has(&other->modules, guards[i]) &&
-                               !guard_modules_has(other, guards[i]))))
-            return guards[i];
-    }
-    return NULL;
-}
-
 struct gap_terms_route gap_terms_classify(const struct model_route *route)
 {
     const struct guard_settings s = {.route = route};
-    struct gap_terms_route r = {route, route->strip_path,
-                                .is_guard = guard_modules_count(route) > 0 ||
-                                            gap_terms_guard_module(route, NULL) != NULL};
+    struct gap_terms_route r = {route, route->strip_path, .is_guard = restrictions_has_own(route)};
     for (size_t i = 0; i < backends_count(route); i++)
         r.is_host_wide |= json_object_get(backends_at(route, i).policies, "rewrite") != NULL;
     if (json_object_size(route->policies) == 0)

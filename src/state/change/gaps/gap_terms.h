@@ -34,9 +34,4 @@ struct str gap_terms_folder(const char *pattern, char space[GAP_TERMS_TEXT_MAX])
 /* Returns false if the literal starts of their paths differ by more than letter case. */
 bool gap_terms_may_overlap(const struct model_route *a, const struct model_route *b);
 
-/* Returns a built-in guard module that the route lists and other does not, or NULL. other may be
- * NULL. */
-const char *gap_terms_guard_module(const struct model_route *route,
-                                   const struct model_route *other);
-
 #endif

@@ -14,11 +14,9 @@
 #include "core/base/container.h"
 #include "core/codec/json/json_access.h"
 #include "core/codec/url_path.h"
+#include "state/change/gaps/closed_routes.h"
 #include "state/change/gaps/gap_probe.h"
-#include "state/change/gaps/lost_guards.h"
-#include "state/change/gaps/missed_guards.h"
 #include "state/change/gaps/passed_headers.h"
-#include "state/change/gaps/spelling_check.h"
 
 enum { TEXT_SIZE = GAP_CHECK_TEXT_SIZE + 64 };
 
@@ -58,6 +56,29 @@ static bool is_limiting(const json_t *quota)
 }
 
 /* --- a guard does not run, or admits everyone --- */
+
+/* Guards cover the paths of requests, not those that stripPath or a rewrite makes of them. */
+static bool path_bypass(struct gap_check *c)
+{
+    char what[RESTRICTIONS_TEXT_SIZE];
+    for (size_t i = 0; i < c->guards.n && !gap_check_is_public(c->route); i++) {
+        const struct model_route *guarded = c->scope->v[c->guards.v[i]].model;
+        struct gap_probe p = {c->scope, c->guards.v[i], .other = c->index};
+        const struct restrictions_lack lack = restrictions_lacking(
+            &(struct restrictions_query){.a.route = guarded, .b = c->settings});
+        if (lack.policy == NULL ||
+            (lack.is_replaced &&
+             restrictions_accepts(&c->route->tags, restrictions_gap(lack.policy))) ||
+            !gap_probe_rewritten(&p))
+            continue;
+        return gap_check_found(c, "paths",
+                               "%s reaches %s of route %s/%s without its %s; repeat that here, or "
+                               "add the tag " RESTRICTIONS_BYPASS_TAG " if this is intended",
+                               p.request, p.path, guarded->ns, guarded->name,
+                               restrictions_describe(lack, what));
+    }
+    return false;
+}
 
 /* The chain check reports this for a route's own folder, but does not know a fallback route's. */
 static bool modifier_skipped(struct gap_check *c, const struct model_route *target)
@@ -222,19 +243,6 @@ static bool public_issuer(struct gap_check *c)
 }
 
 /* --- client certificates; listeners have their own, so only the default ports count --- */
-
-static bool mtls_bypass(struct gap_check *c)
-{
-    const struct gap_scope *s = c->scope;
-    return s->mtls_domain[0] != '\0' && s->open_domain[0] != '\0' &&
-           model_listener_uses_default_ports(c->route) && c->route->match.hosts.n == 0 &&
-           admits_anyone(c) &&
-           gap_check_found(
-               c, "hosts",
-               "domain %s requires a client certificate, but domain %s reaches the route "
-               "without one; set hosts, or move a domain to another namespace",
-               s->mtls_domain, s->open_domain);
-}
 
 static bool certificate_not_required(struct gap_check *c)
 {
@@ -430,11 +438,8 @@ static const struct gap {
     unsigned subjects;
     unsigned inputs;
 } gaps[] = {
-    {"path_bypass", lost_guards_path, OF_ROUTE, NEIGHBORS},
-    {"access_replaced", lost_guards_replaced, OF_ROUTE, NEIGHBORS},
-    {"groups_replaced", lost_guards_replaced, OF_ROUTE, NEIGHBORS},
-    {"condition_bypass", missed_guards_condition, OF_ROUTE, NEIGHBORS},
-    {"method_bypass", missed_guards_method, OF_ROUTE, NEIGHBORS},
+    {"path_guarded", closed_routes_check, OF_ROUTE, NEIGHBORS},
+    {"path_bypass", path_bypass, OF_ROUTE, NEIGHBORS},
     {"identity_header_passed", passed_headers_identity, OF_ROUTE, NEIGHBORS},
     {"headers_replaced", passed_headers_replaced, OF_ROUTE, NAMESPACE},
     {"transform_skipped", transform_skipped, OF_ROUTE, NAMESPACE},
@@ -444,7 +449,6 @@ static const struct gap {
     {"split_skips_backend", split_skips_backend, OF_ROUTE, NAMESPACE},
     {"quota_not_booked", quota_not_booked, OF_ROUTE, NAMESPACE},
     {"llm_without_price", llm_without_price, OF_ROUTE, NAMESPACE},
-    {"mtls_bypass", mtls_bypass, OF_ROUTE, DOMAINS},
     {"certificate_not_required", certificate_not_required, OF_ROUTE, DOMAINS},
     {"llm_open", llm_open, OF_ROUTE, DOMAINS},
     {"groups_optional", groups_optional, OF_ROUTE | OF_NAMESPACE, 0},
@@ -465,10 +469,9 @@ static bool run(struct gap_check *c, struct run r, guard_gaps_fn fn, void *user)
     char text[TEXT_SIZE];
     bool goes_on = true;
     for (const struct gap *g = gaps; g < gaps + ARRAY_LEN(gaps); g++) {
-        c->gap = g->name;
         if ((g->subjects & r.subject) == 0 ||
             ((g->inputs | GAP_SCOPE_RESOURCE) & (r.inputs | NEIGHBORS)) == 0 ||
-            gap_check_accepts(r.tags, g->name) || !g->find(c))
+            restrictions_accepts(r.tags, g->name) || !g->find(c))
             continue;
         (void)snprintf(text, sizeof(text), "%s (guard gap %s)", c->text, g->name);
         r.finding.field = c->field;
@@ -486,62 +489,42 @@ static struct guard_gaps_finding finding_of(const struct gap_scope_route *r)
                                        .path = r->path};
 }
 
+/* The caller finishes its guards. */
+static struct gap_check check_of(struct gap_scope *s, size_t index)
+{
+    const struct model_route *route = s->v[index].model;
+    return (struct gap_check){.scope = s,
+                              .index = index,
+                              .route = route,
+                              .settings = {route, s->ns},
+                              .guards = gap_scope_guards_near(s, index),
+                              .policies = route->policies};
+}
+
 void guard_gaps_check_routes(struct gap_scope *s, guard_gaps_fn fn, void *user)
 {
     bool goes_on = true;
     for (size_t i = 0; goes_on && i < s->n; i++) {
-        const struct model_route *route = s->v[i].model;
-        struct gap_check c = {.scope = s,
-                              .index = i,
-                              .route = route,
-                              .settings = {route, s->ns},
-                              .guards = gap_scope_guards_near(s, i),
-                              .policies = route->policies};
+        struct gap_check c = check_of(s, i);
         goes_on =
-            run(&c, (struct run){OF_ROUTE, s->v[i].inputs, &route->tags, finding_of(&s->v[i])}, fn,
-                user);
+            run(&c, (struct run){OF_ROUTE, s->v[i].inputs, &c.route->tags, finding_of(&s->v[i])},
+                fn, user);
         vec_finish(&c.guards);
     }
 }
 
-/* Returns the index of the written route if there is exactly one, or s->n. */
-static size_t only_written(const struct gap_scope *s)
+void guard_gaps_check_written(struct gap_scope *s, guard_gaps_fn fn, void *user)
 {
-    size_t found = s->n;
-    for (size_t i = 0; i < s->n; i++) {
+    bool goes_on = true;
+    for (size_t i = 0; goes_on && i < s->n; i++) {
         if ((s->v[i].inputs & GAP_SCOPE_RESOURCE) == 0)
             continue;
-        if (found < s->n)
-            return s->n;
-        found = i;
-    }
-    return found;
-}
-
-/* One setting fixes them all, so one warning is enough. */
-void guard_gaps_check_spellings(struct gap_scope *s, guard_gaps_fn fn, void *user)
-{
-    const size_t written = only_written(s);
-    struct spelling_check_result r;
-    char text[TEXT_SIZE];
-    for (size_t i = 0; i < s->n; i++) {
-        struct restrictions_query q = {.a.route = s->v[i].model, .b.ns = s->ns};
-        if (json_object_size(q.a.route->policies) == 0 || !gap_scope_terms(s, i).is_guard ||
-            (written < s->n && !gap_terms_may_overlap(s->v[written].model, q.a.route)) ||
-            !spelling_check_run(s, i, &r))
-            continue;
-        q.b.route = s->v[r.other].model;
-        q.inherited = q.b.route->policies;
-        if (((s->v[i].inputs | s->v[r.other].inputs) & GAP_SCOPE_RESOURCE) == 0 ||
-            restrictions_lacking(&q).policy == NULL)
-            continue;
+        struct gap_check c = check_of(s, i);
         struct guard_gaps_finding f = finding_of(&s->v[i]);
-        (void)snprintf(text, sizeof(text), "%s; set proxy.%s, or add the tag accept:guard_spelling",
-                       r.text, r.setting);
-        f.field = "paths";
-        f.text = text;
-        (void)fn(user, &f);
-        return;
+        f.field = c.field;
+        f.text = c.text;
+        goes_on = !closed_routes_check(&c) || fn(user, &f);
+        vec_finish(&c.guards);
     }
 }
 

@@ -12,11 +12,14 @@ static bool passes_identity(struct gap_check *c, struct guard_settings owner)
     json_t *names = identity_headers_of(owner, route != NULL);
     if (route != NULL)
         identity_headers_add_constant(owner, names);
+    json_t *implied = identity_headers_implied(owner);
     for (size_t i = json_array_size(names); i-- > 0;) {
-        if (identity_headers_has_tag(owner.route, IDENTITY_HEADERS_CLAIM,
-                                     json_text_str(json_array_get(names, i))))
+        const struct str name = json_text_str(json_array_get(names, i));
+        if (json_text_has_name(implied, name) ||
+            identity_headers_has_tag(owner.route, IDENTITY_HEADERS_CLAIM, name))
             (void)json_array_remove(names, i);
     }
+    json_decref(implied);
     const char *name = gap_check_first_passed(c, names);
     const bool passes = name != NULL && gap_check_found_identity(c, name, c->route->ns, route);
     json_decref(names);

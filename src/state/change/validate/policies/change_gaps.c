@@ -6,15 +6,14 @@
 #include <string.h>
 
 #include "config/model/model_listener.h"
-#include "config/model/policies/guard_settings.h"
 #include "config/model/roles.h"
-#include "config/routing/path_ambiguity.h"
-#include "config/routing/path_pattern.h"
+#include "config/routing/guard_claim.h"
 #include "core/codec/json/json_access.h"
 #include "state/change/gaps/gap_claims.h"
 #include "state/change/gaps/gap_target.h"
 #include "state/change/gaps/guard_gaps.h"
 #include "state/change/stored_resource.h"
+#include "state/change/validate/change_check.h"
 #include "state/change/validate/validation_cache.h"
 
 enum {
@@ -77,39 +76,16 @@ static bool on_gap(void *user, const struct guard_gaps_finding *f)
     return warn(c, f);
 }
 
-/* Returns true if the part brings back the guard of a site's path, which may also be a module. */
-static bool restores_guard(const struct change_part *part)
+/* A restored route was accepted before, and a translator cannot follow the advice. */
+static bool on_closed(void *user, const struct guard_gaps_finding *f)
 {
-    if (!change_part_is(part, CHANGE_PUT, MODEL_ROUTE) || !part->resource->was_stored)
-        return false;
-    const struct model_route *r = &part->resource->route;
-    const struct guard_settings restored = {.route = r};
-    if (!model_listener_is_site_route(r) || r->guards != NULL ||
-        model_strings_has(&r->paths, PATH_PATTERN_ALL) ||
-        model_strings_has(&r->tags, "accept:guard_spelling"))
-        return false;
-    if (part->before == NULL)
-        return guard_settings_any(restored);
-    return !guard_settings_cover((struct guard_settings){.route = &part->before->route}, restored);
-}
-
-/* The server derives two settings from such a guard in its file. Returns true after one warning. */
-static bool warn_of_restored_guard(struct check *c, const struct group *g)
-{
-    for (size_t i = 0; c->server->ambiguity_options != PATH_AMBIGUITY_ALL && i < g->n; i++) {
-        const struct guard_gaps_finding f = {
-            .subject = g->v[i]->ref,
-            .path = g->v[i]->path,
-            .field = "paths",
-            .text = "another letter case or a trailing slash may bypass its guards, because the "
-                    "history has no server settings; restore the configuration file and reload, or "
-                    "set proxy.guard_letter_case and proxy.guard_trailing_slash"};
-        if (restores_guard(g->v[i])) {
-            (void)warn(c, &f);
-            return true;
-        }
-    }
-    return false;
+    struct check *c = user;
+    const struct change_part *part = change_view_entry(c->request->view, &f->subject);
+    if (part->resource->was_stored || guard_claim_is_provided(&part->resource->route))
+        return true;
+    change_check_problem(&c->request->result->problems, part->path, f->field, "%s: %s",
+                         part->label.p, f->text);
+    return c->request->result->problems.n < WARNINGS_MAX;
 }
 
 static void scan(struct check *c, enum model_kind kind, struct str ns, size_t budget,
@@ -169,7 +145,7 @@ static void add_route(struct check *c, struct gap_scope_route r)
 enum relation {
     UNRELATED,
     OVERLAPS, /* only routes that also overlap the written one can rank between the two */
-    ENTANGLED /* through a rewrite, which any route may block, or through their site's policies */
+    ENTANGLED /* through a rewrite, which any route may block */
 };
 
 static enum relation relation_to_written(struct check *c, struct gap_terms_route other)
@@ -182,14 +158,7 @@ static enum relation relation_to_written(struct check *c, struct gap_terms_route
         model_listener_hosts_overlap(&written.model->match.hosts, &other.model->match.hosts);
     if (shares_target && (other.has_identity || (shares_host && gap_target_may_meet(targets))))
         return ENTANGLED;
-    if (!shares_host || !gap_terms_may_overlap(written.model, other.model))
-        return UNRELATED;
-    const bool may_inherit = json_object_size(written.model->policies) > 0 &&
-                             json_object_size(other.model->policies) > 0;
-    return may_inherit && (model_listener_is_site_route(written.model) ||
-                           model_listener_is_site_route(other.model))
-               ? ENTANGLED
-               : OVERLAPS;
+    return shares_host && gap_terms_may_overlap(written.model, other.model) ? OVERLAPS : UNRELATED;
 }
 
 /* Decides by the cache alone, which saves most reads of the store. */
@@ -264,8 +233,6 @@ static void add_near(struct check *c, size_t n, bool only_guards)
             continue;
         struct gap_terms_route r = gap_scope_classify(&c->scope, i);
         r.is_guard = only_guards;
-        /* the rest of its site */
-        r.is_host_wide |= !only_guards && !c->is_narrow && model_listener_is_site_route(route);
         gap_terms_each_near(r, on_term, c);
         if (!only_guards && r.has_identity)
             add_users(c, MODEL_SERVICE, str_of(route->service));
@@ -373,6 +340,17 @@ static unsigned inputs_of(const struct change_part *part)
     return part->ref.kind == MODEL_ROUTE && part->command == CHANGE_PUT ? GAP_SCOPE_RESOURCE : 0;
 }
 
+static void warn_of_routes(struct check *c)
+{
+    if (c->request->is_config || c->warnings > WARNINGS_MAX || c->request->result->problems.n > 0)
+        return;
+    for (size_t i = 0; i < c->scope.n; i++) { /* the sample may lack the namespace's own */
+        read_claims(c);
+        gap_claims_add(&c->scope, c->scope.v[i].model);
+    }
+    guard_gaps_check_routes(&c->scope, on_gap, c);
+}
+
 static void check_group(struct check *c, const struct group *g)
 {
     unsigned inputs = 0;
@@ -403,13 +381,8 @@ static void check_group(struct check *c, const struct group *g)
         add_routes(c, g, true);
         if (c->needs_all)
             add_routes(c, g, false);
-        for (size_t i = 0; i < c->scope.n; i++) { /* the sample may lack the namespace's own */
-            read_claims(c);
-            gap_claims_add(&c->scope, c->scope.v[i].model);
-        }
-        guard_gaps_check_routes(&c->scope, on_gap, c);
-        if (!warn_of_restored_guard(c, g))
-            guard_gaps_check_spellings(&c->scope, on_gap, c);
+        guard_gaps_check_written(&c->scope, on_closed, c);
+        warn_of_routes(c);
     }
     gap_scope_finish(&c->scope);
     model_destroy(stored);
@@ -443,12 +416,12 @@ void change_gaps_check(const struct change_hosts_request *r, struct validation_c
     struct {
         VEC_OF(const struct change_part *);
     } parts = {0};
-    if (r->is_restore || r->is_config)
+    if (r->is_restore)
         return;
     for (size_t i = 0; i < r->n; i++) {
         const struct change_part *part = &r->parts[i];
         const enum model_kind kind = part->ref.kind;
-        if (part->command == CHANGE_PUT && change_hosts_is_written(r, part))
+        if (!r->is_config && part->command == CHANGE_PUT && change_hosts_is_written(r, part))
             check_resource(&c, part);
         if (kind == MODEL_NAMESPACE || kind == MODEL_DOMAIN || kind == MODEL_ROUTE ||
             kind == MODEL_SERVICE)
@@ -456,7 +429,7 @@ void change_gaps_check(const struct change_hosts_request *r, struct validation_c
     }
     if (parts.n > 1)
         qsort((void *)parts.v, parts.n, sizeof(*parts.v), compare);
-    for (size_t i = 0; i < parts.n && c.warnings <= WARNINGS_MAX;) {
+    for (size_t i = 0; i < parts.n;) {
         struct group g = {namespace_of(parts.v[i]), &parts.v[i], 0};
         for (; i < parts.n && str_eq(namespace_of(parts.v[i]), g.ns); i++)
             g.n++;

@@ -8,8 +8,8 @@
 struct route_index;
 struct validation_cache;
 
-/* Adds only warnings. It reads a bounded number of stored resources for each namespace. The
- * configuration file has a check of its own (control/file_sync/init_gaps.h). */
+/* Adds a problem for a route that would get 403 on its own path, and otherwise warnings. It reads a bounded number of stored resources for each namespace. The
+ * configuration file has its own warnings (control/file_sync/init_gaps.h). */
 void change_gaps_check(const struct change_hosts_request *r, struct validation_cache *facts,
                        struct route_index *routes, const struct change_server *server);
 
