@@ -282,10 +282,10 @@ test('another namespace gets a host or its certificate only with consent', async
     const owners = (annotations) => [
         ingress('other/owner', 'owned.test', { '/': 'a' }, { 'whitelist-source-range': '10.0.0.0/8', ...annotations }),
         ingress('other/star', '*.star.test', { '/': 'a' }, annotations, { tls: [{ hosts: ['*.star.test'], secretName: 'star' }] })];
+    await apply(ingress('shop/below-star', 'x.star.test', { '/': 'a' })); // before the wildcard, so it is served
     await apply(
         tlsSecret('other/star', ca.issue(['*.star.test'])), tlsSecret('shop/owned', ca.issue(['owned.test'])), ...owners({}),
-        ingress('shop/guest', 'owned.test', { '/login': 'a' }, {}, { tls: [{ hosts: ['owned.test'], secretName: 'owned' }] }),
-        ingress('shop/below-star', 'x.star.test', { '/': 'a' }));
+        ingress('shop/guest', 'owned.test', { '/login': 'a' }, {}, { tls: [{ hosts: ['owned.test'], secretName: 'owned' }] }));
     const certificate = async (host) => (await shown(cluster.httpsPort, host)).subject.CN;
     await event('guest', 'HostConflict');
     await check(['http://owned.test/login', '403']);

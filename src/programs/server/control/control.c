@@ -70,6 +70,7 @@
 #include "proxy/setup/http_setup.h"
 #include "proxy/upstream/discovery/endpoint_slices.h"
 #include "script/jsc/jsc_library.h"
+#include "state/change/apply/change_visibility.h"
 #include "state/change/kv/apply_barrier.h"
 #include "state/change/kv/kv_store.h"
 #include "state/change/pipeline/change.h"
@@ -405,10 +406,12 @@ static void become_ready(void *user)
     struct control *c = user;
     if (c->stopping)
         return;
-    if (offline_is_on)
+    if (offline_is_on) {
         offline_link_announce(true, c->launch->store_dir);
-    else
+    } else {
         change_report_overlaps(c->changes);
+        change_visibility_log_public(c->store);
+    }
     open_links(c);
     log_flush(); /* before the supervisor logs the end of the start or reload */
     atomic_store(&c->scoreboard->control_ready, cluster_admin_readiness(c->cluster_admin));

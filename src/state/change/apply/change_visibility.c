@@ -69,10 +69,18 @@ static bool log_if_public(void *user, struct str key, struct str value)
     return true;
 }
 
-void change_visibility_log_public(struct store_read *read)
+void change_visibility_log_public(struct store *store)
 {
+    struct store_read *read = NULL;
+    struct err e = {0};
     size_t count = 0;
-    stored_resource_each_of_kind(read, MODEL_COLLECTION, log_if_public, &count);
-    if (count > LOGGED_MAX)
+    enum err_code code = store_read_begin(store, &read, &e);
+    if (code == ERR_OK) {
+        stored_resource_each_of_kind(read, MODEL_COLLECTION, log_if_public, &count);
+        code = store_read_end(read, &e);
+    }
+    if (code != ERR_OK)
+        log_warn("state", "cannot list the public collections: %s", e.msg);
+    else if (count > LOGGED_MAX)
         log_info("state", "%zu more collections are public", count - LOGGED_MAX);
 }

@@ -29,6 +29,6 @@ bool change_visibility_may_see(struct change_visibility *c, struct store_read *r
                                const json_t *roles, const struct model_ref *ref);
 
 /* UNTIL 0.4: logs the public collections. Those of format 16 are public without having asked. */
-void change_visibility_log_public(struct store_read *read);
+void change_visibility_log_public(struct store *store);
 
 #endif

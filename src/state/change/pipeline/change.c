@@ -27,7 +27,6 @@
 #include "core/base/mem.h"
 #include "core/base/now.h"
 #include "core/io/loop.h"
-#include "state/change/apply/change_visibility.h"
 #include "state/change/change_log.h"
 #include "state/change/change_memory.h"
 #include "state/change/change_reader.h"
@@ -717,7 +716,6 @@ void change_report_overlaps(struct change_sink *s)
         return;
     }
     change_claims_log_overlaps(s->claims, read);
-    change_visibility_log_public(read);
     store_read_close(read);
 }
 

@@ -40,7 +40,7 @@ uint64_t change_readable_format(const struct change_sink *s);
 /* Call from the commit engine's on_applied. Forwards the change to host.publish. */
 void change_on_applied(struct change_sink *s, const struct engine_applied *applied);
 
-/* Logs the stored domains that overlap a domain of another namespace, and public collections. */
+/* Logs the stored domains that overlap a domain of another namespace. */
 void change_report_overlaps(struct change_sink *s);
 
 /* Records that the token with that digest was used at wall_ms; 0 deletes the record. Best effort:
