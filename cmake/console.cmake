@@ -21,26 +21,31 @@ function(dgate_console_file name file)
     set(DGATE_CONSOLE_OBJECTS ${DGATE_CONSOLE_OBJECTS} PARENT_SCOPE)
 endfunction()
 
-# Further arguments are passed to esbuild.
+# Writes NAME.js, and the CHUNKS that its dynamic imports split off. Further arguments are passed to esbuild.
 function(dgate_console_bundle name main)
-    set(bundle ${DGATE_JS_DIR}/console_${name}.js)
+    cmake_parse_arguments(PARSE_ARGV 2 arg "" "" CHUNKS)
+    set(bundles ${name} ${arg_CHUNKS})
+    list(TRANSFORM bundles REPLACE ".+" "${DGATE_JS_DIR}/console/\\0.js")
     add_custom_command(
-        OUTPUT ${bundle}
-        COMMAND ${DGATE_ESBUILD} ${DGATE_CONSOLE_DIR}/${main} --bundle --minify --format=esm --target=es2022
+        OUTPUT ${bundles}
+        COMMAND ${DGATE_ESBUILD} ${name}=${DGATE_CONSOLE_DIR}/${main} --bundle --minify --format=esm --target=es2022
             --tsconfig-raw={} --jsx-factory=createElement --jsx-fragment=Fragment --inject:${DGATE_CONSOLE_DIR}/jsx.ts
             --external:./editor.js --external:./plot.js
-            --legal-comments=none --charset=utf8 ${ARGN}
-            --log-level=error --log-limit=20 --outfile=${bundle} --metafile=${DGATE_JS_DIR}/console_${name}.meta.json
+            --legal-comments=none --charset=utf8 ${arg_UNPARSED_ARGUMENTS}
+            --log-level=error --log-limit=20 --outdir=${DGATE_JS_DIR}/console --metafile=${DGATE_JS_DIR}/console_${name}.meta.json
         DEPENDS ${DGATE_CONSOLE_SOURCES} ${DGATE_CONSOLE_DIR}/tsconfig.json ${CMAKE_SOURCE_DIR}/package-lock.json
             ${DGATE_CONSOLE_EXTRA_DEPENDS}
         WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}
         COMMENT "Bundling js/console/${main}"
         VERBATIM)
-    dgate_console_file(${name} ${bundle})
+    foreach(each ${name} ${arg_CHUNKS})
+        dgate_console_file(${each} ${DGATE_JS_DIR}/console/${each}.js)
+    endforeach()
     set(DGATE_CONSOLE_OBJECTS ${DGATE_CONSOLE_OBJECTS} PARENT_SCOPE)
 endfunction()
 
-dgate_console_bundle(app main.tsx)
+# chunk.js has what app.js shares with pages.js.
+dgate_console_bundle(app main.tsx --splitting --chunk-names=[name] CHUNKS chunk pages)
 dgate_console_bundle(plot plot.ts)
 # The module API, for the editor's completion.
 set(api_table ${DGATE_JS_DIR}/console_api_table.json)

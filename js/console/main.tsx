@@ -4,26 +4,13 @@ import { effect, signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import { canWriteAnywhere, hasRole, isEditorAnywhere, me, message, offline, whoAmI } from './api.js';
 import { kindOf, nameOf } from './kinds.js';
-import { CallersPage } from './callers_page.js';
-import { CertificatesPage } from './certificates_page.js';
-import { FailuresPage } from './failures_page.js';
 import { OverviewPage } from './overview_page.js';
-import { ProfilePage } from './profile_page.js';
-import { RoutePage } from './route_page.js';
-import { TracesPage } from './trace_page.js';
-import { ClusterPage } from './cluster_page.js';
 import { cluster, refreshCluster } from './nodes.js';
-import { HistoryPage } from './history_page.js';
 import { ListPage, selectedNamespace } from './list_page.js';
 import { clearLists, reload, resources } from './lists.js';
 import { LogIn } from './login.js';
-import { DocumentPage } from './documents.js';
-import { ModulePage } from './module_page.js';
 import { Notice } from './components.js';
-import { ResourcePage } from './resource_page.js';
 import { endSession, resumeSso } from './sso.js';
-import { StatsPage } from './stats_page.js';
-import { UsagePage } from './usage_page.js';
 
 const currentHash = signal(location.hash);
 addEventListener('hashchange', () => {
@@ -34,32 +21,29 @@ addEventListener('hashchange', () => {
 /** '#/route/default/a%2Fb' is ['route', 'default', 'a/b']. */
 const partsOf = (hash: string) => (hash.replace(/^#?\/*/, '') || 'overview').split('/').filter(Boolean).map(decodeURIComponent);
 
-/** Pages other than resource lists. A page gets the rest of its address. */
-const otherPages: Record<string, { title: string; page: (p: { parts: string[] }) => JSX.Element; isOffered?: () => boolean }> = {
-    overview: { title: 'Overview', page: OverviewPage },
-    callers: { title: 'Callers', page: CallersPage, isOffered: canWriteAnywhere },
-    certificates: { title: 'Certificates', page: CertificatesPage },
-    failures: { title: 'Failures', page: FailuresPage },
-    traces: { title: 'Traces', page: TracesPage, isOffered: isEditorAnywhere },
-    profiler: { title: 'Profiler', page: ProfilePage },
-    stats: { title: 'Statistics', page: StatsPage },
-    usage: { title: 'Usage', page: UsagePage },
-    history: { title: 'History', page: HistoryPage },
-    cluster: { title: 'Cluster', page: ClusterPage, isOffered: () => cluster.value !== undefined },
+/** Pages other than resource lists. */
+const otherPages: Record<string, { title: string; isOffered?: () => boolean }> = {
+    overview: { title: 'Overview' },
+    callers: { title: 'Callers', isOffered: canWriteAnywhere },
+    certificates: { title: 'Certificates' },
+    failures: { title: 'Failures' },
+    traces: { title: 'Traces', isOffered: isEditorAnywhere },
+    profiler: { title: 'Profiler' },
+    stats: { title: 'Statistics' },
+    usage: { title: 'Usage' },
+    history: { title: 'History' },
+    cluster: { title: 'Cluster', isOffered: () => cluster.value !== undefined },
 };
 
+const Later = signal<((p: { parts: string[] }) => JSX.Element) | undefined>(undefined);
+
 function Screen({ parts }: { parts: string[] }) {
-    const Other = otherPages[parts[0]]?.page;
-    if (Other !== undefined) return <Other parts={parts.slice(1)} />;
-    if (parts[0] === 'route' && parts.length > 1 && parts.join('/') !== 'route/new') {
-        const route = parts.length === 2 ? ['default', parts[1]] : parts.slice(1);
-        return <RoutePage key={JSON.stringify(route.slice(0, 2))} parts={route} />;
-    }
-    if (parts[0] === 'document' && parts.length === 4) return <DocumentPage key={parts.join('/')} parts={parts.slice(1)} />;
-    if (parts[0] === 'module' && parts.length > 1) return <ModulePage key={parts.join('/')} parts={parts.slice(1)} />;
+    // At once, so that an upgrade of the server cannot come between the parts of the bundle.
+    useEffect(() => void import('./pages.js').then(m => (Later.value = m.Page), () => (Later.value = () => <p class="page">Reload to see this page.</p>)), []);
     const kind = kindOf(parts[0]);
-    if (kind === undefined) return <div class="page"><p>Page not found.</p></div>;
-    return parts.length > 1 ? <ResourcePage key={parts.join('/')} kind={kind} parts={parts.slice(1)} /> : <ListPage key={kind.name} kind={kind} />;
+    if (parts[0] === 'overview') return <OverviewPage />;
+    if (kind && parts.length === 1) return <ListPage key={kind.name} kind={kind} />;
+    return Later.value ? <Later.value parts={parts} /> : null;
 }
 
 function NamespaceSelect() {

@@ -54,7 +54,7 @@ test('static files are precompressed, have ETags and a strict CSP', async () => 
     const first = await send('/', { Accept: 'text/html,*/*' });
     assert.deepEqual([first.status, first.headers.location], [303, 'ui/']);
     let size = 0;
-    for (const file of ['', 'app.js', 'app.css', 'icon.svg']) size += (await send(`/ui/${file}`, { 'Accept-Encoding': 'gzip' })).bytes.length;
+    for (const file of ['', 'app.js', 'chunk.js', 'app.css', 'icon.svg']) size += (await send(`/ui/${file}`, { 'Accept-Encoding': 'gzip' })).bytes.length;
     assert.ok(size <= 60 * 1024, `${size} bytes for the first screen`);
 });
 

@@ -17,6 +17,8 @@ enum { DECOMPRESSED_MAX = 4 * 1024 * 1024, ETAG_DIGITS = 32, HEADER_COUNT = 7 };
 #define FILES(X)                                                                                   \
     X("", "text/html; charset=utf-8", console_page)                                                \
     X("app.js", "text/javascript; charset=utf-8", console_app)                                     \
+    X("chunk.js", "text/javascript; charset=utf-8", console_chunk)                                 \
+    X("pages.js", "text/javascript; charset=utf-8", console_pages)                                 \
     X("app.css", "text/css; charset=utf-8", console_style)                                         \
     X("editor.js", "text/javascript; charset=utf-8", console_editor)                               \
     X("plot.js", "text/javascript; charset=utf-8", console_plot)                                   \
