@@ -28,7 +28,6 @@ interface ReloadInput {
 type Input = (ApplyInput | ReloadInput) & {
     variables: Record<string, string>;
     secrets: string[];
-    former?: string[];
     guardFields: GuardFields;
     aliases: Record<string, string>;
     requests: { name: string; text: string }[];
@@ -167,7 +166,7 @@ async function compareReload(input: Input & ReloadInput, requests: GivenRequest[
 async function compare(input: Input): Promise<Result> {
     Object.assign(guardFields, input.guardFields);
     Object.assign(aliases, input.aliases);
-    const secrets = new Secrets(input.variables, input.secrets, input.former);
+    const secrets = new Secrets(input.variables, input.secrets);
     try {
         const requests = input.requests.flatMap(parseRequests);
         if ("before" in input) return await compareReload(input, requests, secrets);

@@ -20,12 +20,9 @@ function partsOf(secret: string): string[] {
 export class Secrets {
     readonly #values: string[];
     readonly #credentials: string[];
-    readonly #former: Set<string>;
 
-    // secrets are the values that src/programs/cli/apply/plan_credentials.h hides everywhere.
-    // former are the suspects of plan_former.h.
-    constructor(variables: Record<string, string>, secrets: string[], former: string[] = []) {
-        this.#former = new Set(former.map((value) => value.toLowerCase()));
+    // secrets are hidden everywhere: the secret variables, and the hidden fields that came from one.
+    constructor(variables: Record<string, string>, secrets: string[]) {
         this.#values = Object.values(variables).filter((value) => value.length >= VARIABLE_MIN);
         this.#credentials = secrets.flatMap(partsOf);
     }
@@ -43,14 +40,12 @@ export class Secrets {
             .flatMap((value) => [value, encodeURI(value), encodeURIComponent(value)])
             .sort((a, b) => b.length - a.length)
             .map(escapeRegExp);
-        return text
-            .replace(new RegExp([`${PLACEHOLDER}\\w*`, ...spellings].join("|"), "gi"), HIDDEN)
-            .replace(/[a-z\d]+/gi, (word) => (this.#former.has(word.toLowerCase()) ? HIDDEN : word));
+        return text.replace(new RegExp([`${PLACEHOLDER}\\w*`, ...spellings].join("|"), "gi"), HIDDEN);
     }
 
     // isOpaque: the value may come from a module or from a real request.
     #isSecret(name: string, value: string, isOpaque: boolean): boolean {
-        return isOpaque || isHidden(name, value) || this.#former.has(`=${value.toLowerCase()}`) || this.#values.some((variable) => value.includes(variable));
+        return isOpaque || isHidden(name, value) || this.#values.some((variable) => value.includes(variable));
     }
 
     url(url: string, isOpaque: boolean): string {

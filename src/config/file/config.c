@@ -5,6 +5,7 @@
 #include "config/file/keys/keys.h"
 #include "config/file/reader.h"
 #include "config/model/model.h"
+#include "config/model/operations/hidden_values.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
 #include "core/codec/url.h"
@@ -77,6 +78,7 @@ void config_destroy(struct config *c)
     json_decref(c->top_level.given);
     json_decref(c->certificate_files);
     json_decref(c->static_scopes);
+    json_decref(c->hidden_values);
     json_decref(c->origins);
     json_decref(c->local_ca);
     free(c->file);
@@ -155,12 +157,12 @@ static struct config_top_level read_top_level(const json_t *json)
 json_t *config_to_json(const struct config *c)
 {
     json_t *file = c->file == NULL ? json_null() : json_text_string(str_of(c->file));
-    return json_pack("{s:o, s:o, s:o, s:o, s:O*, s:O*, s:o, s:O*, s:O*, s:o}", "file", file, "keys",
-                     reader_write(c), "certificate", write_certificate(&c->proxy.tls),
+    return json_pack("{s:o, s:o, s:o, s:o, s:O*, s:O*, s:o, s:O*, s:O*, s:o, s:O*}", "file", file,
+                     "keys", reader_write(c), "certificate", write_certificate(&c->proxy.tls),
                      "admin_certificate", write_certificate(&c->admin.tls), "certificate_files",
                      c->certificate_files, "static_scopes", c->static_scopes, "top_level",
                      write_top_level(&c->top_level), "origins", c->origins, "local_ca", c->local_ca,
-                     "automatic", write_automatic(c));
+                     "automatic", write_automatic(c), HIDDEN_VALUES_KEY, c->hidden_values);
 }
 
 enum err_code config_from_json(const json_t *json, struct config **ret, struct err *e)
@@ -179,6 +181,7 @@ enum err_code config_from_json(const json_t *json, struct config **ret, struct e
     c->certificate_files = json_incref(json_object_get(json, "certificate_files"));
     c->top_level = read_top_level(json_object_get(json, "top_level"));
     c->static_scopes = json_incref(json_object_get(json, "static_scopes"));
+    c->hidden_values = json_incref(json_object_get(json, HIDDEN_VALUES_KEY));
     c->origins = json_incref(json_object_get(json, "origins"));
     c->local_ca = json_incref(json_object_get(json, "local_ca"));
     enum err_code rc = report_summary(&r, e);

@@ -8,6 +8,8 @@
 #include "config/file/keys/text_checks.h"
 #include "config/model/fields/fields.h"
 #include "config/model/fields/scalar.h"
+#include "config/model/operations/hidden_fields.h"
+#include "config/model/operations/hidden_input.h"
 #include "config/model/suggestion.h"
 #include "core/base/container.h"
 #include "core/base/file.h"
@@ -200,6 +202,14 @@ static json_t *load_entry(struct loader *d, enum model_kind kind, json_t *given,
     json_t *entry = json_is_object(given) ? json_copy(given) : json_incref(given);
     if (json_is_object(entry))
         inline_files(d, kind, entry, path);
+    if (hidden_input_has_placeholder(kind, entry)) { /* the server validates an applied entry */
+        if (!d->r->is_applied) {
+            report_problem(d->r, path,
+                           "has " HIDDEN_FIELDS_PLACEHOLDER " in place of a value, as in "
+                           "a viewer's export: write the value or a variable");
+        }
+        return entry;
+    }
     struct model_problems problems = {0};
     struct model_resource *resource =
         model_decode(kind, entry, MODEL_FROM_CONFIG, d->default_ns, path, &problems);

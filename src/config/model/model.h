@@ -86,6 +86,7 @@ struct model_namespace {
     json_t *given_options;
     struct model_strings allowed_sockets; /* rules of destination.h */
     struct model_strings tags;
+    json_t *hidden_fields; /* see hidden_fields.h; NULL: no marks */
 };
 
 enum model_client_cert {
@@ -121,6 +122,7 @@ struct model_domain {
     struct model_ints pattern_tiers; /* empty, or one per pattern: see host_rank.h */
     bool cert_restricted;            /* other namespaces do not get the certificate */
     struct model_strings tags;
+    json_t *hidden_fields;
 };
 
 /* Returns the tier of the pattern at index i. */
@@ -166,6 +168,7 @@ struct model_listener {
     bool any_sni;
     bool all_namespaces; /* every namespace counts as one of namespaces */
     struct model_strings tags;
+    json_t *hidden_fields;
 };
 
 enum model_balance {
@@ -283,6 +286,7 @@ struct model_service {
     bool adaptive_concurrency;
     struct model_strings shared_with; /* namespaces: see service_sharing.h */
     struct model_strings tags;
+    json_t *hidden_fields;
 };
 
 /* What a request needs besides the path and the method (config/model/routes/route_match.h). */
@@ -357,6 +361,7 @@ struct model_route {
     struct model_route_docs docs;
     json_t *policies; /* as in a namespace */
     struct model_strings tags;
+    json_t *hidden_fields;
 };
 
 enum model_module_type { MODEL_MODULE_TYPESCRIPT, MODEL_MODULE_JAVASCRIPT };
@@ -409,6 +414,7 @@ struct model_module {
     int64_t on_rejections;
     struct model_strings schedules; /* cron expressions */
     struct model_strings tags;
+    json_t *hidden_fields;
     json_t *options_schema;    /* JSON Schema of its options on a route; NULL: none */
     bool keeps_options_schema; /* omitted in the input: see model_inherit_omitted() */
     json_t *compiled; /* compiler output (script/compiler/compiler.h); not part of the API */
@@ -427,6 +433,7 @@ struct model_collection {
     int64_t visibility; /* enum model_visibility */
     int64_t type;       /* only "document" */
     struct model_strings tags;
+    json_t *hidden_fields;
 };
 
 struct model_document {
@@ -608,7 +615,7 @@ void model_destroy(struct model_resource *r);
 enum model_target {
     MODEL_TO_API,    /* camelCase; secrets and private keys redacted; no compiled form */
     MODEL_TO_STORE,  /* everything */
-    MODEL_TO_LOG,    /* change log: secrets and private keys redacted; no compiled form */
+    MODEL_TO_LOG,    /* change log: like the API, and with placeholders for hidden fields */
     MODEL_TO_FILE,   /* export: no defaults, secrets or timestamps; sources as plain text */
     MODEL_TO_MODULE, /* ctx.route(), ctx.service(): includes empty fields; no secrets */
 };
@@ -619,7 +626,8 @@ json_t *model_encode(const struct model_resource *r, enum model_target target)
 
 /* Returns the fields that differ, in table order, as a new array of
  * {"path":"methods","before":[...],"after":[...]}. A side without a value is missing, secrets are
- * MODEL_REDACTED, and very large values are replaced by "omitted":true. */
+ * MODEL_REDACTED, hidden fields have placeholders, and very large values are replaced by
+ * "omitted":true. */
 json_t *model_diff(const struct model_resource *before, const struct model_resource *after)
     __attribute__((warn_unused_result));
 

@@ -1,7 +1,7 @@
 /* Roles (RBAC) of a user or token, by namespace: {"*": "viewer", "shop": "editor"}. "*" covers all
  * namespaces that are not listed.
  *
- * Viewers read everything but secrets. Editors also write. Admins of a namespace also change the
+ * Viewers read everything but secrets and hidden fields. Editors also write. Admins of a namespace also change the
  * namespace itself. An admin of "*" may do everything, including managing users, tokens,
  * listeners and the server. */
 #ifndef CONFIG_MODEL_ROLES_H

@@ -1,5 +1,6 @@
 #include "config/routing/route_explain.h"
 
+#include "config/model/operations/hidden_fields.h"
 #include "config/routing/path_pattern.h"
 #include "config/routing/route_input.h"
 #include "config/routing/route_rule.h"
@@ -151,8 +152,35 @@ static json_t *with_json(const char *before, json_t *list)
     return text;
 }
 
+/* Takes ownership of the wanted value of c, and returns what may be shown of it. */
+static json_t *hidden_condition(const struct model_route *route,
+                                const struct route_rule_condition *c, json_t *wanted)
+{
+    const char *source = route_match_source_name(c->source);
+    json_t *shown = hidden_fields_hide(
+        MODEL_ROUTE, json_pack("{s:{s:{s%:O}}}", "when", source, c->name.p, c->name.len, wanted),
+        NULL);
+    const json_t *all = json_object_get(json_object_get(shown, "when"), source);
+    const bool is_hidden = hidden_fields_has_mark(route->hidden_fields, STR("/when/")) ||
+                           !json_equal(json_object_getn(all, c->name.p, c->name.len), wanted);
+    json_decref(shown);
+    if (!is_hidden)
+        return wanted;
+    json_decref(wanted);
+    return json_string(HIDDEN_FIELDS_PLACEHOLDER);
+}
+
+static struct str pattern_of(const struct fit *f)
+{
+    if (f->pattern == NULL)
+        return STR("");
+    return hidden_fields_has_path(f->model) ? STR(HIDDEN_FIELDS_PLACEHOLDER)
+                                            : path_pattern_text(f->pattern);
+}
+
 /* It names the wanted value, but never repeats the request's, which may be a credential. */
-static json_t *describe_condition(const struct route_rule_condition *c)
+static json_t *describe_condition(const struct model_route *route,
+                                  const struct route_rule_condition *c)
 {
     static const char *const nouns[] = {"header", "query parameter", "cookie"};
     const char *verb = c->test.is_absent ? "be absent" : "be present";
@@ -163,9 +191,9 @@ static json_t *describe_condition(const struct route_rule_condition *c)
     json_t *start = json_sprintf("%s %.*s must %s", nouns[c->source], STR_ARG(c->name), verb);
     if (c->test.exact == NULL && c->test.regex.len == 0)
         return start;
-    json_t *text = with_json(json_string_value(start), c->test.exact != NULL
-                                                           ? json_deep_copy(c->test.exact)
-                                                           : json_text_string(c->test.regex));
+    json_t *wanted =
+        c->test.exact != NULL ? json_deep_copy(c->test.exact) : json_text_string(c->test.regex);
+    json_t *text = with_json(json_string_value(start), hidden_condition(route, c, wanted));
     json_decref(start);
     return text;
 }
@@ -184,8 +212,8 @@ static json_t *why_no_match(const struct fit *f)
         return verdict("host",
                        with_json("its hosts are", model_strings_encode(&f->model->match.hosts)));
     if (f->conditions == ROUTE_RULE_FAILS)
-        return verdict("condition",
-                       f->failed->is_client ? describe_clients(f) : describe_condition(f->failed));
+        return verdict("condition", f->failed->is_client ? describe_clients(f)
+                                                         : describe_condition(f->model, f->failed));
     if (f->method == METHOD_NONE)
         return verdict("method",
                        with_json("its methods are", model_strings_encode(&f->model->methods)));
@@ -213,8 +241,9 @@ static json_t *lost_by_path(const struct fit *winner, const struct fit *f)
     } else if (path_pattern_is_regex(f->pattern)) {
         why = "has no final wildcard, so it precedes expressions";
     }
-    return verdict("outranked_by_path", json_sprintf("the pattern of route %s, %.*s, %s",
-                                                     winner->model->name, STR_ARG(text), why));
+    return verdict("outranked_by_path",
+                   json_sprintf("the pattern of route %s, %.*s, %s", winner->model->name,
+                                STR_ARG(pattern_of(winner)), why));
 }
 
 static json_t *lost_by_conditions(const struct fit *winner, const struct fit *f)
@@ -282,11 +311,11 @@ json_t *route_explain_describe(const struct route_explain *x, const struct model
     *matches = why == NULL;
     if (why == NULL)
         why = route == x->winner.model ? why_selected(&f) : why_outranked(&x->winner, &f);
-    const struct str pattern = f.pattern != NULL ? path_pattern_text(f.pattern) : STR("");
     json_t *all = json_pack("{s:s, s:s, s:o}", "namespace", route->ns, "name", route->name,
-                            "pattern", json_text_string(pattern));
+                            "pattern", json_text_string(pattern_of(&f)));
     if (route->tags.n > 0)
         json_put(all, "tags", model_strings_encode(&route->tags));
+    all = hidden_fields_hide(MODEL_ROUTE, all, route->hidden_fields);
     (void)json_object_update_new(all, why);
     fit_finish(&f);
     return all;

@@ -22,6 +22,9 @@ enum {
     ADMIN_REQUEST_BODIES = 8,       /* bodies of the maximum size that are buffered at once */
 };
 
+/* The console sends it with each request (auth/admin_sessions.h). */
+#define ADMIN_REQUEST_SESSION_HEADER "X-DGate-Session"
+
 struct admin {
     struct admin_options options; /* without auth and version */
     struct admin_authn *authn;

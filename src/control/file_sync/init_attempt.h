@@ -3,6 +3,7 @@
 #ifndef CONTROL_FILE_SYNC_INIT_ATTEMPT_H
 #define CONTROL_FILE_SYNC_INIT_ATTEMPT_H
 
+#include "config/model/operations/hidden_values.h"
 #include "control/file_sync/init_drift.h"
 #include "control/file_sync/init_grants.h"
 #include "control/file_sync/init_missing.h"
@@ -36,6 +37,8 @@ struct init_attempt {
     json_t *files;   /* init_files_index() */
     json_t *watched; /* the keys of the entries with files; a set */
     struct init_grants grants;
+    struct hidden_values hidden; /* of the file; empty while marks cannot be stored */
+    bool postpones_marks;
     char slot[INIT_RESOURCES_SLOT_SIZE];
 
     /* The change: */

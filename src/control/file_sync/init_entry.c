@@ -7,6 +7,7 @@
 #include "config/file/reload/reload_socket.h"
 #include "config/model/fields/fields.h"
 #include "config/model/operations/aliases.h"
+#include "config/model/operations/hidden_fields.h"
 #include "config/model/site_credentials.h"
 #include "control/file_sync/init_attempt.h"
 #include "control/file_sync/init_files.h"
@@ -27,7 +28,7 @@ struct entry {
     json_t *files;       /* may be NULL */
     struct str init_key; /* of its hash */
     struct init_hash hash;
-    char settled_hash[JSON_HASH_SIZE]; /* also covers the late tag */
+    char settled_hash[JSON_HASH_SIZE]; /* also covers the late tag and the marks */
     struct str applied; /* the hash of the entry that any file wrote last; empty: none */
     bool is_last;       /* that is this one */
     struct change_writer_state state;
@@ -103,6 +104,7 @@ static const struct model_resource *put_entry(struct init_attempt *a, const stru
     list_late_tag(e);
     change_writer_merge(&a->writer, &e->w, &a->problems);
     struct model_resource *r = *e->w.resource;
+    (void)hidden_fields_mark(r, &a->hidden);
     if (e->late_tag != NULL)
         init_sites_set_tag(r, e->late_tag);
     const struct change_item item = {.command = CHANGE_PUT,
@@ -142,10 +144,32 @@ static void add_member(struct init_attempt *a, const struct model_ref *ref, stru
         vec_push(&a->items, item);
 }
 
+/* Marks are no part of an entry's hash. If the stored resource lacks one, this rewrites it as it is,
+ * so that what others changed stays. Returns true if it does. */
+static bool add_marks(struct init_attempt *a, const struct entry *e)
+{
+    if (a->is_audit || !hidden_fields_mark(*e->w.resource, &a->hidden))
+        return false;
+    struct model_resource *r = change_writer_stored(&a->writer, (*e->w.resource)->kind, e->w.key);
+    if (r == NULL || !hidden_fields_mark(r, &a->hidden) ||
+        init_drift_rejection(&a->drift, e->w.path) != NULL) {
+        model_destroy(r);
+        return false;
+    }
+    const struct change_item item = {.command = CHANGE_PUT,
+                                     .resource = r,
+                                     .path = init_attempt_copy(a, str_of(e->w.path)).p,
+                                     .revision = e->state.revision};
+    init_drift_add_restored(&a->drift, e->w.path); /* so that a rejection fails no start */
+    vec_push(&a->items, item);
+    return true;
+}
+
 /* Updates the records of an entry that is not written. */
 static void keep_entry(struct init_attempt *a, const struct entry *e, enum entry_version version)
 {
     const struct model_ref ref = model_ref_of(*e->w.resource);
+    const bool is_rewritten = add_marks(a, e);
     change_writer_keep(&a->writer, e->w.key);
     if (e->is_last && !str_eq(e->applied, str_of(e->hash.text)))
         init_attempt_put_meta(a, e->init_key, str_of(e->hash.text));
@@ -160,7 +184,8 @@ static void keep_entry(struct init_attempt *a, const struct entry *e, enum entry
         change_writer_postpone(&a->writer, &e->w);
     else if (e->state.revision != 0)
         change_writer_record(&a->writer, &e->w);
-    add_member(a, &ref, e->w.key, e->w.path);
+    if (!is_rewritten)
+        add_member(a, &ref, e->w.key, e->w.path);
 }
 
 /* Records the entry if it is a grant. Returns true if the file of another node has revoked it. */
@@ -301,7 +326,7 @@ static void settle_entry(struct init_attempt *a, struct entry *e)
     const bool has_drift = a->drift.found.n > found || found >= MODEL_PROBLEMS_MAX;
     if (!has_drift && restored != NULL && a->is_current)
         vec_push(&a->writer.ops, change_restored_clear(e->w.key));
-    if (!has_drift && e->w.is_owned && a->last_settled != NULL &&
+    if (!has_drift && e->w.is_owned && a->last_settled != NULL && !a->postpones_marks &&
         (written != NULL || !e->lacks_tag))
         init_settled_add(&a->settled, kind, e->settled_hash, e->w.key,
                          written != NULL ? 0 : e->state.revision);
@@ -374,14 +399,17 @@ static void add_decoded(struct init_attempt *a, struct entry *e, struct buf *ini
         settle_entry(a, e);
 }
 
-static void set_settled_hash(struct entry *e)
+static void set_settled_hash(const struct init_attempt *a, enum model_kind kind, struct entry *e)
 {
     char text[JSON_HASH_SIZE + MODEL_NAME_MAX];
+    json_t *marks = a->hidden.n > 0 ? hidden_fields_find(kind, e->fields, &a->hidden) : NULL;
     memcpy(e->settled_hash, e->hash.text, sizeof(e->settled_hash));
-    if (e->late_tag == NULL)
-        return;
-    (void)snprintf(text, sizeof(text), "%s%s", e->hash.text, e->late_tag);
-    json_hash_values(str_of(text), NULL, 0, e->settled_hash);
+    if (e->late_tag != NULL || json_object_size(marks) > 0) {
+        (void)snprintf(text, sizeof(text), "%s%s", e->hash.text,
+                       e->late_tag != NULL ? e->late_tag : "");
+        json_hash_values(str_of(text), (const json_t *[]){marks}, 1, e->settled_hash);
+    }
+    json_decref(marks);
 }
 
 void init_entry_add(struct init_attempt *a, enum model_kind kind, json_t *entry, const char *path,
@@ -395,7 +423,7 @@ void init_entry_add(struct init_attempt *a, enum model_kind kind, json_t *entry,
                       .late_tag = late_tag,
                       .files = init_files_of(a->files, entry)};
     e.hash = init_hash_of_entry(entry, e.files);
-    set_settled_hash(&e);
+    set_settled_hash(a, kind, &e);
     buf_init(&init_key, STORE_KEY_MAX);
     if (!skip_if_settled(a, kind, &e, &init_key))
         r = model_decode(kind, entry, MODEL_FROM_CONFIG, default_ns, path, &a->problems);

@@ -5,6 +5,7 @@
 
 #include "config/file/origins.h"
 #include "config/file/reload/reload_socket.h"
+#include "config/model/operations/hidden_fields.h"
 #include "control/file_sync/init_attempt.h"
 #include "control/file_sync/init_drift.h"
 #include "control/file_sync/init_entry.h"
@@ -158,6 +159,9 @@ static void collect(struct init_attempt *a)
     a->is_current = !a->is_audit && is_current(a);
     a->files = init_files_index(a->config);
     a->watched = json_object();
+    a->postpones_marks = a->config->hidden_values != NULL && a->sink != NULL &&
+                         change_readable_format(a->sink) < HIDDEN_FIELDS_FORMAT; /* UNTIL 0.4 */
+    hidden_values_init(&a->hidden, a->postpones_marks ? NULL : a->config->hidden_values);
     if (has_grants)
         init_grants_init(&a->grants, a->read, a->writer.slot);
     for (size_t l = 0; l < ARRAY_LEN(LISTS); l++) {
@@ -176,6 +180,7 @@ static void collect(struct init_attempt *a)
         if (l == 0)
             add_default_namespace(a);
     }
+    hidden_values_finish(&a->hidden);
     init_prune(a, entries);
     if (has_grants && !has_meta(a, buf_str(&a->grants.key), buf_str(&a->grants.value)))
         init_attempt_put_meta(a, buf_str(&a->grants.key), str_of(buf_cstr(&a->grants.value)));

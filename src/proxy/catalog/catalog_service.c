@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "config/model/fields/fields.h"
+#include "config/model/operations/hidden_fields.h"
 #include "config/model/policies/variable_key.h"
 #include "config/model/services/service_upstream.h"
 #include "core/base/log.h"
@@ -30,11 +31,15 @@ static void add_url(struct catalog_service *s, const struct node_segment *node, 
 {
     const struct model_service *model = s->model;
     struct err e;
+    char space[HIDDEN_FIELDS_URL_SIZE];
+    const struct str shown = hidden_fields_show_url(model, text, space);
     if (upstream_url_parse_endpoint(&s->arena, text, &s->urls[s->url_count], &e) != ERR_OK) {
         log_error("proxy", "service %s/%s: ignoring invalid URL %s: %s", model->ns, model->name,
-                  text.p, e.msg);
+                  shown.p, e.msg);
         return;
     }
+    if (shown.p != text.p && !arena_copy(&s->arena, shown, &s->urls[s->url_count].shown))
+        s->urls[s->url_count].shown = STR(HIDDEN_FIELDS_PLACEHOLDER);
     if (s->health != NULL)
         s->health[s->url_count].key =
             node_upstream_key(node, str_of(model->ns), str_of(model->name), text);

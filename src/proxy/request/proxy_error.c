@@ -4,6 +4,7 @@
 #include "core/base/log.h"
 #include "core/base/time_units.h"
 #include "proxy/catalog/catalog_route.h"
+#include "proxy/request/proxy_hidden.h"
 
 enum { SHED_LINES_PER_SECOND = 10 };
 
@@ -59,7 +60,7 @@ static void log_failure(const struct proxy_request *r)
         {"step", str_of(proxy_request_step_name(r))},
         {"namespace", str_of(route != NULL ? route->ns : "")},
         {"route", str_of(route != NULL ? route->name : "")},
-        {"path", r->path},
+        {"path", proxy_hidden_path(r, r->path)},
         {"module", f->module},
         {"limit", str_of(f->limit != NULL ? f->limit : "")},
         {0}, /* room for "omitted" */

@@ -19,7 +19,14 @@ struct upstream_url {
     struct str path;      /* normalized; empty or begins with "/" */
     struct str query;
     bool has_query;
+    struct str shown; /* replaces a text that is hidden; otherwise empty */
 };
+
+/* Returns the URL for logs and diagnostics. */
+static inline struct str upstream_url_shown(const struct upstream_url *url)
+{
+    return url->shown.len > 0 ? url->shown : url->text;
+}
 
 /* Parses text, which is borrowed. The scheme defaults to http. */
 enum err_code upstream_url_parse(struct arena *a, struct str text, struct upstream_url *ret,

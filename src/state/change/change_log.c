@@ -5,6 +5,7 @@
 #include <sys/random.h>
 #include <time.h>
 
+#include "config/model/operations/hidden_fields.h"
 #include "config/model/site_credentials.h"
 #include "core/base/time_units.h"
 #include "core/codec/json/json_access.h"
@@ -40,6 +41,8 @@ void change_log_new_id(char out[CHANGE_LOG_ID_SIZE])
 static json_t *encode(const struct change_part *e, const struct model_resource *r, struct str name)
 {
     json_t *json = model_encode(r, MODEL_TO_LOG);
+    if (r == e->before && e->resource != NULL) /* its values may only now get their marks */
+        json = hidden_fields_hide_in(e->resource, json);
     if (site_credentials_is_document(&e->ref)) {
         json_put_str(json, "id", name);
         json_put_str(json, "data", STR(MODEL_REDACTED));

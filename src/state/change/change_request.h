@@ -62,7 +62,8 @@ struct change_request {
      * authors other than global admins. It does not limit a restore, and a rollback only later. */
     bool is_from_module;
     bool is_rollback;
-    bool is_derived; /* its source is the record: the change log lists no items or values */
+    bool is_derived;   /* its source is the record: the change log lists no items or values */
+    bool hides_fields; /* the result's resource has placeholders (hidden_fields.h) */
     struct change_idempotency idempotency;
     /* restore only: fails with CHANGED if a logged change follows this revision */
     uint64_t last_change;

@@ -1,7 +1,9 @@
 #include "state/change/change_secrets.h"
 
 #include "config/model/fields/fields.h"
+#include "config/model/operations/hidden_fields.h"
 #include "core/codec/json/json.h"
+#include "state/change/change_part.h"
 
 #define SYSTEM_ENTRY STR("entry\0\0")
 #define INIT_HASH    STR("init\0")
@@ -15,8 +17,7 @@ static const json_t *value_of(const json_t *resource, const char *name)
                : json_object_get(json_object_getn(resource, name, (size_t)(dot - name)), dot + 1);
 }
 
-/* With resource NULL, returns true if the kind has a secret field at all. */
-static bool has_secret_field(enum model_kind kind, const json_t *resource)
+bool change_secrets_has_redacted(enum model_kind kind, const json_t *resource)
 {
     const struct fields_table table = fields_of(kind);
     for (size_t i = 0; i < table.n; i++) {
@@ -32,7 +33,7 @@ static bool has_secret_field(enum model_kind kind, const json_t *resource)
 
 bool change_secrets_in_resource(enum model_kind kind, const json_t *resource)
 {
-    return has_secret_field(kind, resource);
+    return change_secrets_has_redacted(kind, resource) || hidden_fields_has_stored(kind, resource);
 }
 
 bool change_secrets_in_value(struct str key, struct str text)
@@ -44,12 +45,34 @@ bool change_secrets_in_value(struct str key, struct str text)
     /* The hash of an entry of init_resources would confirm a guessed secret. */
     if (str_starts(key, INIT_HASH)) {
         return model_key_parse_all(str_skip(key, INIT_HASH.len), &ref) &&
-               has_secret_field(ref.kind, NULL);
+               change_secrets_has_redacted(ref.kind, NULL);
     }
-    if (!model_key_parse_all(key, &ref) || !has_secret_field(ref.kind, NULL))
+    if (!model_key_parse_all(key, &ref) ||
+        (!change_secrets_has_redacted(ref.kind, NULL) && !hidden_fields_exist_in(ref.kind)))
         return false;
     json_t *resource = json_text_parse(text, NULL);
-    const bool found = has_secret_field(ref.kind, resource);
+    const bool found = change_secrets_in_resource(ref.kind, resource);
     json_decref(resource);
     return found;
+}
+
+void change_secrets_mask(const struct change_part *parts, size_t n, struct change_result *result)
+{
+    struct hidden_values values;
+    if (result->problems.n + result->warnings.n == 0)
+        return;
+    json_t *list = json_array();
+    for (size_t i = 0; i < n; i++) {
+        if (parts[i].resource != NULL)
+            hidden_fields_list(parts[i].resource, list);
+        if (parts[i].before != NULL)
+            hidden_fields_list(parts[i].before, list);
+    }
+    hidden_values_init(&values, list);
+    for (size_t i = 0; i < result->problems.n; i++)
+        hidden_values_mask(&values, result->problems.v[i].text);
+    for (size_t i = 0; i < result->warnings.n; i++)
+        hidden_values_mask(&values, result->warnings.v[i].text);
+    hidden_values_finish(&values);
+    json_decref(list);
 }

@@ -10,6 +10,7 @@
 #include "state/commit/history.h"
 #include "state/commit/set_members.h"
 #include "state/store/store_checksum.h"
+#include "state/store/store_encryption.h"
 
 enum { CLUSTER_ID_SIZE = 33 };
 
@@ -99,6 +100,8 @@ static enum err_code prepare(struct store *store, bool reset_position, uint64_t 
         code = set_log_id(w, log, &changed, e);
     if (code == ERR_OK)
         code = repair(w, &changed, e);
+    if (code == ERR_OK)
+        code = store_encryption_complete(w, &changed, e);
     if (code == ERR_OK && changed)
         return store_write_commit(w, e);
     store_write_abort(w);

@@ -164,12 +164,14 @@ struct scan {
     const struct store *store;
     enum store_table table;
     uint64_t bytes;
+    bool only_plain;
 };
 
 static bool is_secret(const struct scan *s, struct str key, struct str value)
 {
     struct store_payload p;
-    return store_payload_split(s->table, key, value, true, &p) && holds_secret(s->store, &p);
+    return store_payload_split(s->table, key, value, true, &p) &&
+           (!s->only_plain || keyring_id_of(p.bytes).len == 0) && holds_secret(s->store, &p);
 }
 
 static bool collect_key(void *user, struct str key, struct str value)
@@ -192,12 +194,14 @@ static enum err_code rewrite_one(struct store_write *w, enum store_table t, stru
     return code;
 }
 
-enum err_code store_encryption_rewrite(struct store_write *w, struct err *e)
+static enum err_code rewrite(struct store_write *w, bool only_plain, bool *changed, struct err *e)
 {
-    enum err_code code = store_encryption_check(w, e);
+    enum err_code code = ERR_OK;
     for (size_t i = 0; i < ARRAY_LEN(RANGES) && code == ERR_OK; i++) {
-        struct scan s = {.store = store_of_write(w), .table = RANGES[i].table};
+        struct scan s = {
+            .store = store_of_write(w), .table = RANGES[i].table, .only_plain = only_plain};
         store_write_each(w, s.table, RANGES[i].prefix, collect_key, &s);
+        *changed |= s.n > 0;
         for (size_t k = 0; k < s.n; k++) {
             if (code == ERR_OK)
                 code = rewrite_one(w, s.table, s.v[k], e);
@@ -206,6 +210,21 @@ enum err_code store_encryption_rewrite(struct store_write *w, struct err *e)
         vec_finish(&s);
     }
     return code;
+}
+
+enum err_code store_encryption_rewrite(struct store_write *w, struct err *e)
+{
+    bool changed = false;
+    const enum err_code code = store_encryption_check(w, e);
+    return code == ERR_OK ? rewrite(w, false, &changed, e) : code;
+}
+
+enum err_code store_encryption_complete(struct store_write *w, bool *changed, struct err *e)
+{
+    struct err missing = {0};
+    const struct keyring_key *key = NULL;
+    return key_of_write(w, &key, &missing) == ERR_OK && key != NULL ? rewrite(w, true, changed, e)
+                                                                    : ERR_OK;
 }
 
 static bool add_size(void *user, struct str key, struct str value)

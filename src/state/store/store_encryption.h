@@ -44,6 +44,11 @@ enum err_code store_encryption_put(struct store_write *w, enum store_table t, st
 enum err_code store_encryption_rewrite(struct store_write *w, struct err *e)
     __attribute__((warn_unused_result));
 
+/* Encrypts the values that an earlier release did not count as secret, and sets *changed if there
+ * are any. Does nothing without the active key. */
+enum err_code store_encryption_complete(struct store_write *w, bool *changed, struct err *e)
+    __attribute__((warn_unused_result));
+
 /* Returns NO_SPACE if store_encryption_rewrite() may not fit into the store. */
 enum err_code store_encryption_check_space(struct store *s, struct err *e)
     __attribute__((warn_unused_result));

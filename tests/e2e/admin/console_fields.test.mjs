@@ -211,7 +211,7 @@ async function exercise(kind, fields, { needed, values }, cleared) {
     const open = () => form('open', kind === 'route' ? `${address}/settings` : address);
     await open();
     for (const [path, { text }] of Object.entries(await form('read', Object.keys(all))))
-        assert.equal(text, valueAt(created.data, path) === '**redacted**' ? '' : shownText(fields.get(path), all[path]), `display of ${kind} ${path}`);
+        assert.equal(text, valueAt(created.data, path) === '**redacted**' ? '' : /salt$/i.test(path) ? '(hidden)' : shownText(fields.get(path), all[path]), `display of ${kind} ${path}`);
     await form('fill', [['tags', tags]]);
     await saved('an unrelated edit', edited);
     await clear(paths.filter((path) => path !== 'tags'));

@@ -110,10 +110,10 @@ test('rollback restores an earlier state, including secrets and modules', async 
     await ok('DELETE', 'service/shop/users');
     await ok('PUT', 'route/shop/new', { paths: ['/new'], methods: ['GET'] });
     await ok('PUT', 'document/shop/notes/2', { data: 2 });
-    const plan = await ok('POST', 'rollback', { to: good, onlyPlan: true });
+    const plan = await ok('POST', 'rollback', { to: good, secrets: 'restore', onlyPlan: true });
     assert.deepEqual(counts(plan), [2, 2, 1, 0]);
     assert.equal((await call('GET', 'route/shop/new')).status, 200);
-    const done = await ok('POST', 'rollback', { to: good, plan: plan.json.data.plan });
+    const done = await ok('POST', 'rollback', { to: good, secrets: 'restore', plan: plan.json.data.plan });
     assert.deepEqual(done.json.data.changes, plan.json.data.changes);
     assert.equal((await call('GET', 'route/shop/users')).status, 200);
     assert.equal((await call('GET', 'route/shop/new')).status, 404);

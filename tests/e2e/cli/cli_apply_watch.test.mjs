@@ -81,6 +81,7 @@ const guarded = (status, g = GUARD) => chain({ g, m: responding(status) }, { ser
 const IMPORTER = 'import * as m from "./m"; export const requestHandler = () => m.requestHandler();';
 const OTHER = { name: 'other', paths: ['/other'], methods: ['GET'], service: 's' };
 const beside = (path) => ({ routes: [{ ...OTHER, name: 'guard', paths: ['/g/**'], policies: ALLOW }, { ...OTHER, paths: [path] }] });
+const secret = (data) => ({ secrets: [{ name: 'key', data }] });
 const LATER = { meanwhile: (gateway) => cli(gateway.adminUrl, 'service patch s tags=later') };
 const SHORT = { duration: '10s' };
 
@@ -108,6 +109,7 @@ describe('apply --watch', { concurrency: 4 }, () => {
         ['keeps the library of a guard that throws', library('X-A'), { target: 500, ...library('X-B') }, 9, 500, /guard of module default\/rules/],
         ['keeps the guard of a namespace', {}, { target: 500, namespaces: [{ name: 'default', policies: ALLOW }] }, 9, 500, /guard of namespace/],
         ['restores no exception', { namespaces: [{ name: 'default', policies: ALLOW }], route: { policies: { access: false } } }, { target: 500 }, 9, 500, /guard of route/],
+        ['keeps the new value of a secret', secret('leaked'), { target: 500, ...secret('new') }, 7, 200, /secret default\/key keeps its current value/],
         ['overwrites no later change', {}, { target: 500 }, 9, 500, /modified by a later change/, LATER],
         ['names the revert command when it is interrupted', {}, { target: 201 }, 1, 201, /interrupted\n.*revert \d+/, { meanwhile: (gateway, child) => child.kill('SIGINT') }],
     ]) {

@@ -24,6 +24,7 @@
 #include "config/file/report.h"
 #include "config/file/resources.h"
 #include "config/model/fields/fields.h"
+#include "config/model/operations/hidden_fields.h"
 #include "core/base/file.h"
 #include "core/base/mem.h"
 #include "core/base/version.h"
@@ -71,6 +72,7 @@ static void load_resources(struct config *c, json_t *top_level, struct report *r
         .default_ns = c->disable_default_namespace ? NULL : "default",
     };
     c->init_resources = resources_load(&in, r);
+    c->hidden_values = hidden_fields_values_in(c->init_resources, r->variables);
     json_t *given = resources_join(&in);
     c->certificate_files = resources_certificate_files(given, dir);
     mark_top_level(c, &in);
@@ -185,7 +187,7 @@ static enum err_code load(const char *path, struct report *r, struct config **re
 enum err_code config_load(const char *path, struct config **ret, struct config_warnings *warnings,
                           struct model_problems *problems, struct err *e)
 {
-    struct report r = {.file = ""};
+    struct report r = {.file = "", .variables = json_object()};
     struct err why = {0};
     struct config *c = NULL;
     enum err_code rc = load(path, &r, &c, &why);
@@ -208,6 +210,7 @@ enum err_code config_load(const char *path, struct config **ret, struct config_w
         *warnings = r.warnings;
         r.warnings = (struct config_warnings){0};
     }
+    json_decref(r.variables);
     report_finish(&r);
     return rc;
 }

@@ -83,6 +83,12 @@ static bool is_wanted(const struct expansion *expansion, const char *path)
     return !is_source(path) && (expansion->wants == NULL || expansion->wants(path));
 }
 
+/* Such a value is in no resource. Hiding a string that happens to contain it would give it away. */
+static bool is_server_secret(const char *path)
+{
+    return str_has_item(STR("admin,cluster,storage"), (struct str){path, strcspn(path, ".")});
+}
+
 static bool expands_variables(void)
 {
     return !is_truthy(environment("DG_DISABLE_ENV_PARSER"));
@@ -104,6 +110,9 @@ static bool on_scalar(void *user, const char *path, int line, struct str text, c
     struct report *r = expansion->report;
     if (!is_wanted(expansion, path))
         return true;
+    json_t *variables = r->variables;
+    if (is_server_secret(path))
+        r->variables = NULL;
     r->line = line;
     if (has_command(text))
         report_warning(r, path, "\"$(...)\" is used literally: commands are not run");
@@ -118,6 +127,7 @@ static bool on_scalar(void *user, const char *path, int line, struct str text, c
         *ret = buf_take(&out, NULL);
     }
     buf_finish(&out);
+    r->variables = variables;
     r->line = 0;
     return true;
 }

@@ -139,7 +139,7 @@ static json_t *hash_resources(const struct config *c)
     char hash[JSON_HASH_SIZE];
     if (json_is_string(c->init_resources))
         return json_incref(c->init_resources);
-    json_hash_value(c->init_resources, hash);
+    json_hash_values(STR(""), (const json_t *[]){c->init_resources, c->hidden_values}, 2, hash);
     return json_string(hash);
 }
 
@@ -148,7 +148,9 @@ void reloadable_drop_resources(struct config *c)
     json_t *hash = hash_resources(c);
     json_decref(c->init_resources);
     json_decref(c->origins);
+    json_decref(c->hidden_values);
     c->init_resources = hash;
+    c->hidden_values = NULL;
     c->origins = NULL;
 }
 
@@ -236,6 +238,7 @@ void reloadable_swap_sites(struct config *a, struct config *b)
     /* The loader derives these from the resources. */
     SWAP(a, b, top_level);
     SWAP(a, b, certificate_files);
+    SWAP(a, b, hidden_values);
     SWAP(a, b, origins);
     SWAP(a, b, static_scopes);
 }

@@ -187,5 +187,6 @@ static const struct fields_field listener_fields[] = {
                .doc = "serve its hosts also if SNI is missing or selects another listener, instead "
                       "of responding 421"),
     TAGS_FIELD(listener.tags),
+    HIDDEN_FIELDS_FIELD(listener.hidden_fields),
 };
 const struct fields_table fields_listener_table = {listener_fields, ARRAY_LEN(listener_fields)};

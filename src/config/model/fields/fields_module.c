@@ -206,6 +206,7 @@ static const struct fields_field module_fields[] = {
      AT(module.compiled),
      .doc = "compiled form of the source"},
     TAGS_FIELD(module.tags),
+    HIDDEN_FIELDS_FIELD(module.hidden_fields),
 };
 const struct fields_table fields_module_table = {module_fields, ARRAY_LEN(module_fields)};
 
@@ -233,6 +234,7 @@ static const struct fields_field collection_fields[] = {
      .choices = collection_types,
      .doc = "collection type"},
     TAGS_FIELD(collection.tags),
+    HIDDEN_FIELDS_FIELD(collection.hidden_fields),
 };
 const struct fields_table fields_module_collections = {collection_fields,
                                                        ARRAY_LEN(collection_fields)};

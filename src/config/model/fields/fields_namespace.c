@@ -76,6 +76,7 @@ static const struct fields_field namespace_fields[] = {
      AT(namespace.module_options),
      .doc = "options of the modules, by module name, as in a route"},
     TAGS_FIELD(namespace.tags),
+    HIDDEN_FIELDS_FIELD(namespace.hidden_fields),
 };
 const struct fields_table fields_namespace_table = {namespace_fields, ARRAY_LEN(namespace_fields)};
 
@@ -194,5 +195,6 @@ static const struct fields_field domain_fields[] = {
                .doc = "the certificate is not used for hosts of other namespaces; set by the "
                       "server, ignored on input"),
     TAGS_FIELD(domain.tags),
+    HIDDEN_FIELDS_FIELD(domain.hidden_fields),
 };
 const struct fields_table fields_namespace_domains = {domain_fields, ARRAY_LEN(domain_fields)};

@@ -384,6 +384,7 @@ static const struct fields_field route_fields[] = {
             "path, query, header or cookie; style, explode and schema tell MCP tools how to send "
             "a value; only the validate policy checks requests"},
     TAGS_FIELD(route.tags),
+    HIDDEN_FIELDS_FIELD(route.hidden_fields),
 };
 const struct fields_table fields_route_table = {route_fields, ARRAY_LEN(route_fields)};
 static_assert(ARRAY_LEN(route_fields) <= FIELDS_COUNT_MAX, "the table must fit");

@@ -43,6 +43,13 @@ enum { TEXT_MAX = 2048, SECRET_MAX = 65536, HOST_MAX = 253 };
         .output = FIELDS_OMIT_EMPTY, .flags = FIELDS_UNIQUE, AT(member), .max = MODEL_NAME_MAX,    \
         .check = checks_name, .doc = "free-form labels"                                            \
     }
+/* See config/model/operations/hidden_fields.h. */
+#define HIDDEN_FIELDS_FIELD(member)                                                                \
+    {                                                                                              \
+        .name = "hiddenFields", .role = FIELDS_NEUTRAL, .works_on_tcp = true, .type = FIELDS_JSON, \
+        .output = FIELDS_INTERNAL, AT(member), .since = 17,                                        \
+        .doc = "paths of the values that came from secret variables"                               \
+    }
 #define TIME_FIELD(field, snake, member, text)                                                     \
     {                                                                                              \
         .name = (field), .alias = (snake), .type = FIELDS_STRING, .output = FIELDS_OMIT_EMPTY,     \

@@ -339,6 +339,7 @@ static const struct fields_field service_fields[] = {
      .doc = "namespaces whose routes may use the service as NAMESPACE/NAME, with its client "
             "certificate and without the policies of its namespace"},
     TAGS_FIELD(service.tags),
+    HIDDEN_FIELDS_FIELD(service.hidden_fields),
 };
 const struct fields_table fields_service_table = {service_fields, ARRAY_LEN(service_fields)};
 static_assert(ARRAY_LEN(service_fields) <= FIELDS_COUNT_MAX, "the table must fit");

@@ -3,6 +3,7 @@
 #include "config/model/fields/fields.h"
 #include "config/model/model.h"
 #include "config/model/operations/field_lines.h"
+#include "config/model/operations/hidden_fields.h"
 #include "core/codec/json/json_access.h"
 
 /* Values with a larger JSON encoding are omitted, and up to LINES_MAX differing lines stand in. */
@@ -50,12 +51,25 @@ static json_t *describe(const struct fields_field *f, json_t *before, json_t *af
     return difference;
 }
 
+/* Explains an update that only hides values. */
+static json_t *describe_marks(const json_t *marks)
+{
+    json_t *paths = json_array();
+    json_each_member (path, mark, marks)
+        json_push(paths, json_string(path));
+    return json_pack("{s:s, s:o}", "path", HIDDEN_FIELDS_NAME, "after", paths);
+}
+
 json_t *model_diff(const struct model_resource *before, const struct model_resource *after)
 {
     const struct fields_table table = fields_of(after->kind);
     json_t *old = model_encode(before, MODEL_TO_STORE);
     json_t *new = model_encode(after, MODEL_TO_STORE);
     json_t *differences = json_array();
+    struct hidden_fields_side shown[] = {{json_incref(old), hidden_fields_marks(before)},
+                                         {json_incref(new), hidden_fields_marks(after)}};
+    if (hidden_fields_exist_in(after->kind))
+        hidden_fields_hide_change(after->kind, &shown[0], &shown[1]);
     for (size_t i = 0; i < table.n; i++) {
         const struct fields_field *f = &table.v[i];
         json_t *a = value_in(old, f);
@@ -63,8 +77,14 @@ json_t *model_diff(const struct model_resource *before, const struct model_resou
         if (a == b || json_equal(a, b) || f->output == FIELDS_INTERNAL ||
             (f->flags & FIELDS_SERVER_SET) != 0)
             continue;
-        json_push(differences, describe(f, a, b));
+        json_push(differences,
+                  describe(f, value_in(shown[0].resource, f), value_in(shown[1].resource, f)));
     }
+    if (json_array_size(differences) == 0 && json_object_size(shown[1].marks) > 0 &&
+        !json_equal(shown[0].marks, shown[1].marks))
+        json_push(differences, describe_marks(shown[1].marks));
+    json_decref(shown[0].resource);
+    json_decref(shown[1].resource);
     json_decref(old);
     json_decref(new);
     return differences;

@@ -3,6 +3,7 @@
 #include "config/model/fields/fields.h"
 #include "config/model/model.h"
 #include "config/model/modules/builtin_modules.h"
+#include "config/model/operations/hidden_fields.h"
 #include "config/model/policies/policies.h"
 #include "core/base/container.h"
 #include "core/codec/base64.h"
@@ -127,7 +128,7 @@ json_t *model_encode(const struct model_resource *r, enum model_target target)
             f->output == FIELDS_REDACTED && target != MODEL_TO_STORE && !fields_is_empty(f, r);
         set(object, f->name, redacted ? json_string(MODEL_REDACTED) : encode_value(f, slot));
     }
-    return object;
+    return target == MODEL_TO_LOG ? hidden_fields_hide_in(r, object) : object;
 }
 
 uint64_t model_encode_format(const struct model_resource *r)

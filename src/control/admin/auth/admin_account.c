@@ -5,6 +5,7 @@
 #include <sys/random.h>
 
 #include "config/model/fields/expiry.h"
+#include "control/admin/admin_hidden.h"
 #include "control/admin/admin_lookup.h"
 #include "control/admin/admin_response.h"
 #include "control/admin/auth/admin_account_cache.h"
@@ -269,5 +270,5 @@ json_t *admin_account_encode(const struct admin_request *rq, struct model_resour
         now_rfc3339(used, text);
         set_string(&r->token.last_used_at, used != 0 ? text : "");
     }
-    return model_encode(r, MODEL_TO_API);
+    return admin_hidden_apply(rq, r, model_encode(r, MODEL_TO_API));
 }

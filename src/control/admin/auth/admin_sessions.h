@@ -7,6 +7,7 @@
 #ifndef CONTROL_ADMIN_AUTH_ADMIN_SESSIONS_H
 #define CONTROL_ADMIN_AUTH_ADMIN_SESSIONS_H
 
+#include "control/admin/admin_request.h"
 #include "core/base/str.h"
 
 struct admin_request;
@@ -33,7 +34,7 @@ void admin_sessions_destroy(struct admin_sessions *s);
 
 /* The header in which the console sends its session key. It also marks requests from a page that
  * has its own login form. */
-#define ADMIN_SESSIONS_HEADER "X-DGate-Session"
+#define ADMIN_SESSIONS_HEADER ADMIN_REQUEST_SESSION_HEADER
 
 /* Finds the request's session. Returns false if it has none. */
 bool admin_sessions_find(struct admin_sessions *s, const struct http_head *head,

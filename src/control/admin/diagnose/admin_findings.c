@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "control/admin/admin_hidden.h"
 #include "control/admin/admin_job.h"
 #include "control/admin/admin_response.h"
 #include "control/admin/diagnose/admin_certificates.h"
@@ -230,6 +231,7 @@ static void reply(struct admin_request *rq, const struct admin_node_call_result 
     docker_checks_run(rq, args, &f);
     if (!checks_configuration || check_configuration(rq, args, &f)) {
         source_objects_add(o->store, f.items);
+        admin_hidden_mask_findings(o->store, f.items);
         for (size_t i = 0; i < json_array_size(f.items); i++)
             adapt_to_source(json_array_get(f.items, i));
         json_t *merged = findings_merge(f.items, &f.omitted);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "config/model/operations/hidden_fields.h"
 #include "control/admin/admin_lookup.h"
 #include "control/admin/admin_response.h"
 #include "control/admin/admin_share.h"
@@ -108,6 +109,8 @@ static void on_connect(void *user, struct http_wire *wire, const struct exchange
     const struct model_ref service = model_ref_of(t->service.resource);
     char key[KEY_SIZE];
     char text[KEY_SIZE];
+    char shown[HIDDEN_FIELDS_URL_SIZE];
+    const struct str url = hidden_fields_show_url(&t->service.resource->service, t->text, shown);
     json_t *result = json_true();
     (void)wire;
     t->connecting = NULL;
@@ -118,7 +121,7 @@ static void on_connect(void *user, struct http_wire *wire, const struct exchange
                        why->detail != NULL ? ": " : "", why->detail != NULL ? why->detail : "");
         result = json_text_string(str_of(text));
     }
-    (void)json_object_set_new_nocheck(p->results, key_of(&service, t->text, key), result);
+    (void)json_object_set_new_nocheck(p->results, key_of(&service, url, key), result);
     p->ended++;
     start_next(p);
 }

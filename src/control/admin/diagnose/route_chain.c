@@ -30,7 +30,8 @@ struct chain {
     struct store_read *read;
     const struct model_resource *resource;
     const struct model_route *route;
-    json_t *inherited; /* the namespace's policies; may be NULL */
+    json_t *own;       /* the route's policies, with placeholders; may be NULL */
+    json_t *inherited; /* likewise, the namespace's */
     json_t *backends;
     const struct model_strings *modules; /* with those of the namespace, and the guards */
     size_t namespace_module_count;
@@ -172,7 +173,7 @@ static void add_policies(const struct chain *c, const struct policy *p, enum pol
 {
     for (unsigned id = 0; p != NULL && id < p->table->count; id++) {
         const char *name = p->table->types[id]->section;
-        json_t *own = json_object_get(c->route->policies, name);
+        json_t *own = json_object_get(c->own, name);
         json_t *section = own != NULL ? own : json_object_get(c->inherited, name);
         if (json_is_object(section) && is_held(c, hook, name) == held &&
             (runs_after_modules(p, id) ? POLICY_CONTENT : first_hook(p, id)) == hook) {
@@ -311,11 +312,19 @@ static void add_backends(struct chain *c, const struct policy *p)
         policies_each_reference(p->source, on_reference, c);
 }
 
+static json_t *shown_policies(const struct model_resource *r)
+{
+    json_t *shown = r != NULL ? model_encode(r, MODEL_TO_LOG) : NULL;
+    json_t *policies = json_incref(json_object_get(shown, "policies"));
+    json_decref(shown);
+    return policies;
+}
+
 json_t *route_chain_describe(const struct admin_request *rq, struct store_read *read,
                              const struct model_resource *route)
 {
     struct chain c = {
-        rq, read, route, &route->route, NULL, json_array(), .modules = &route->route.modules};
+        rq, read, route, &route->route, NULL, NULL, json_array(), .modules = &route->route.modules};
     struct model_resource *ns = load(&c, MODEL_NAMESPACE, STR(""), str_of(c.route->ns));
     struct policy *p =
         policy_create(rq->admin->options.policies, ns != NULL ? &ns->namespace : NULL, c.route);
@@ -323,13 +332,16 @@ json_t *route_chain_describe(const struct admin_request *rq, struct store_read *
         namespace_modules_merge(ns != NULL ? &ns->namespace : NULL, c.route, true);
     c.modules = &merged->modules;
     c.namespace_module_count = merged->namespace_module_count;
-    c.inherited = ns != NULL ? ns->namespace.policies : NULL;
+    c.own = shown_policies(route);
+    c.inherited = shown_policies(ns);
     c.holds_responses = restrictions_hold_responses(
         (struct guard_settings){c.route, ns != NULL ? &ns->namespace : NULL});
     add_backends(&c, p);
     json_t *chain = json_pack("{s:o, s:o, s:o, s:o, s:o}", "listeners", listeners_of(&c), "domains",
                               domains_of(&c), "steps", steps_of(&c, p), "disabledPolicies",
                               disabled_policies(&c), "backends", c.backends);
+    json_decref(c.own);
+    json_decref(c.inherited);
     namespace_modules_destroy(merged);
     policy_unref(p);
     model_destroy(ns);

@@ -7,6 +7,7 @@
 
 #include "config/model/fields/checks.h"
 #include "config/model/fields/fields.h"
+#include "config/model/operations/hidden_values.h"
 #include "config/model/suggestion.h"
 #include "control/admin/admin_job.h"
 #include "control/admin/admin_memory.h"
@@ -175,12 +176,26 @@ static void collect_lists(json_t *object, const char *path, struct options *o, j
     }
 }
 
+/* Removes and returns the hidden values, or NULL. */
+static json_t *take_hidden_values(json_t *body, struct model_problems *problems)
+{
+    json_t *values = json_incref(json_object_get(body, HIDDEN_VALUES_KEY));
+    bool is_valid = values == NULL || json_is_array(values);
+    json_each (value, values)
+        is_valid = is_valid && json_is_string(value);
+    if (!is_valid)
+        model_problems_add(problems, HIDDEN_VALUES_KEY, "expected a list of strings");
+    (void)json_object_del(body, HIDDEN_VALUES_KEY);
+    return values;
+}
+
 /* Removes "resources" from body and returns all lists in a new object. */
 static json_t *read_body(json_t *body, struct options *o, struct model_problems *problems)
 {
     json_t *lists = json_object();
     json_t *inner = json_incref(json_object_get(body, "resources"));
     (void)json_object_del(body, "resources");
+    json_t *hidden = take_hidden_values(body, problems);
     collect_lists(body, "", o, lists, problems);
     admin_apply_check_alias(body, "adopt", "takeOver", problems);
     if (json_is_object(inner) && json_object_size(lists) > 0) {
@@ -192,6 +207,7 @@ static json_t *read_body(json_t *body, struct options *o, struct model_problems 
         model_problems_add(problems, "resources", "expected a map of lists");
     }
     json_decref(inner);
+    json_put(lists, HIDDEN_VALUES_KEY, hidden);
     return lists;
 }
 

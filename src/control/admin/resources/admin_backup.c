@@ -23,6 +23,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "config/model/operations/hidden_fields.h"
 #include "control/admin/admin_authz.h"
 #include "control/admin/admin_request.h"
 #include "control/admin/admin_response.h"
@@ -186,6 +187,7 @@ static bool on_log(void *user, struct str key, struct str value)
         value.len + 1 + end_size > buf_available(text))
         return false;
     json_t *entry = json_text_parse(value, NULL);
+    hidden_fields_hide_logged(entry);
     const bool more = entry == NULL || on_item(h->backup, entry);
     json_decref(entry);
     return more;

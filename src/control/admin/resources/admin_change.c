@@ -2,6 +2,7 @@
 
 #include "control/admin/admin_authz.h"
 #include "control/admin/admin_condition.h"
+#include "control/admin/admin_hidden.h"
 #include "control/admin/admin_idempotency.h"
 #include "control/admin/admin_response.h"
 #include "control/admin/auth/admin_account.h"
@@ -67,6 +68,7 @@ static void run(struct admin_request *rq, struct change_item item)
         .roles = rq->roles,
         .idempotency = rq->idempotency,
         .dry_run = rq->is_dry_run,
+        .hides_fields = admin_hidden_is_console(rq),
     };
     request.idempotency.is_secret = rq->secret != NULL;
     rq->is_put = item.command == CHANGE_PUT;

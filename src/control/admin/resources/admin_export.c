@@ -3,7 +3,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "config/model/operations/hidden_fields.h"
 #include "control/admin/admin_authz.h"
+#include "control/admin/admin_hidden.h"
 #include "control/admin/admin_job.h"
 #include "control/admin/admin_lookup.h"
 #include "control/admin/admin_request.h"
@@ -32,6 +34,8 @@ struct exporter {
     struct str ns;
     struct str set; /* empty: none */
     bool is_yaml;
+    bool is_console;
+    json_t *hidden_values; /* the marked strings in the export; NULL: they are not wanted */
     json_t *list;
     struct change_visibility contents;
     bool is_incomplete; /* the set has members that the caller may not read */
@@ -75,6 +79,10 @@ static void add(struct exporter *x, struct str key, struct str value)
         return;
     json_t *resource = model_encode(r, MODEL_TO_FILE);
     omit_private_data(x, &ref, resource);
+    if (x->is_console || !admin_hidden_may_read(x->rq->roles, &ref))
+        resource = hidden_fields_hide_in(r, resource);
+    else if (x->hidden_values != NULL)
+        hidden_fields_list(r, x->hidden_values);
     json_push(x->list, resource);
     model_destroy(r);
 }
@@ -115,6 +123,8 @@ static json_t *collect(struct exporter *x, struct str set)
             json_put_shared(all, name, x->list);
         json_decref(x->list);
     }
+    if (json_array_size(x->hidden_values) > 0)
+        json_put_shared(all, HIDDEN_VALUES_KEY, x->hidden_values);
     return all;
 }
 
@@ -206,6 +216,7 @@ static void destroy(struct admin_job *job)
 {
     struct exporter *x = container_of(job, struct exporter, job);
     buf_finish(&x->text);
+    json_decref(x->hidden_values);
     free(x);
 }
 
@@ -225,6 +236,10 @@ void admin_export_run(struct admin_request *rq)
                            .ns = ns,
                            .set = set,
                            .is_yaml = accept != NULL && str_contains(accept->value, STR("yaml"))};
+    const struct http_header *prefer = http_head_find_name(&rq->x->request->headers, STR("Prefer"));
+    if (prefer != NULL && str_has_item(prefer->value, STR("hidden-values")))
+        x->hidden_values = json_array();
+    x->is_console = admin_hidden_is_console(rq);
     buf_init(&x->text, TEXT_MAX);
     admin_job_start(rq, &x->job);
 }

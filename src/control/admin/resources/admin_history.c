@@ -67,6 +67,20 @@ static bool is_dry_run(const char *name)
            strcmp(name, "onlyPlan") == 0 || strcmp(name, "only_plan") == 0;
 }
 
+static void read_secrets(struct change_apply_request *r, const json_t *value,
+                         struct model_problems *problems)
+{
+    const struct str text = json_text_str(value);
+    if (str_eq(text, STR("keep")))
+        r->secrets = CHANGE_APPLY_SECRETS_KEEP;
+    else if (str_eq(text, STR("restore")))
+        r->secrets = CHANGE_APPLY_SECRETS_RESTORE;
+    else if (str_eq(text, STR("auto")))
+        r->secrets = CHANGE_APPLY_SECRETS_AUTO;
+    else
+        model_problems_add(problems, "secrets", "must be auto, keep or restore");
+}
+
 static void read_option(struct change_apply_request *r, const char *name, const json_t *value,
                         struct model_problems *problems)
 {
@@ -74,11 +88,13 @@ static void read_option(struct change_apply_request *r, const char *name, const 
         read_revision(name, value, 0, &r->to, problems);
     else if (strcmp(name, "undo") == 0)
         read_revision(name, value, 1, &r->undo, problems);
+    else if (strcmp(name, "secrets") == 0)
+        read_secrets(r, value, problems);
     else if (strcmp(name, "plan") == 0 && json_is_string(value))
         r->plan = json_text_str(value);
     else if (!is_dry_run(name)) {
         model_problems_add_as(problems, MODEL_PROBLEM_UNKNOWN_FIELD, name,
-                              "unknown key; expected to or undo, plan and dryRun");
+                              "unknown key; expected to or undo, plan, secrets and dryRun");
     } else if (!json_is_boolean(value) && !json_is_null(value)) {
         model_problems_add(problems, name, "expected true or false");
     } else {
@@ -96,6 +112,8 @@ void admin_history_rollback(struct admin_request *rq)
         return;
     struct change_apply_request request = {.ns = admin_request_scope(rq),
                                            .source = STR("rollback")};
+    if (json_object_get(body, "to") != NULL)
+        request.secrets = CHANGE_APPLY_SECRETS_AUTO;
     json_each_member (name, value, body)
         read_option(&request, name, value, &problems);
     admin_apply_check_alias(body, "dryRun", "onlyPlan", &problems);

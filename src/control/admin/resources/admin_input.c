@@ -3,9 +3,15 @@
 #include <string.h>
 
 #include "config/model/fields/fields.h"
+#include "config/model/operations/hidden_fields.h"
+#include "config/model/operations/hidden_input.h"
+#include "config/model/roles.h"
+#include "control/admin/admin_condition.h"
+#include "control/admin/admin_lookup.h"
 #include "control/admin/admin_response.h"
 #include "control/admin/resources/admin_change.h"
 #include "core/codec/json/json_access.h"
+#include "state/change/stored_resource.h"
 
 enum { SHOWN_MAX = 100 };
 
@@ -79,24 +85,72 @@ struct str admin_input_string(const json_t *body, const char *field, struct str 
 }
 
 struct model_resource *admin_input_decode(struct admin_request *rq, json_t *body,
+                                          const struct model_resource *stored,
                                           struct model_problems *problems)
 {
-    const char *ns = rq->admin->options.default_namespace ? "default" : NULL;
-    struct model_resource *r = model_decode(rq->kind, body, MODEL_FROM_API, ns, "", problems);
+    const struct hidden_input in = {stored, MODEL_FROM_API,
+                                    rq->admin->options.default_namespace ? "default" : NULL, ""};
+    struct model_resource *r =
+        hidden_input_has_placeholder(rq->kind, body)
+            ? hidden_input_decode(rq->kind, body, &in, problems)
+            : model_decode(rq->kind, body, in.source, in.default_ns, in.base, problems);
     json_decref(body);
     if (problems->n > 0) {
         admin_response_problems(rq, problems);
         model_destroy(r);
         r = NULL;
     }
+    if (r != NULL)
+        hidden_input_mark_replacements(r, stored);
     model_problems_finish(problems);
     return r;
 }
 
+/* Reads the resource that the body replaces, if its hidden fields matter. Returns false after
+ * responding. */
+static bool read_replaced(struct admin_request *rq, const json_t *body, bool keeps_values,
+                          struct model_resource **ret, uint64_t *revision)
+{
+    struct str value = {0};
+    struct model_ref ref = {.kind = rq->kind, .name = json_text_member(body, "name")};
+    if (!hidden_fields_exist_in(rq->kind))
+        return true;
+    if (model_kind_has_namespace(rq->kind))
+        ref.ns = json_text_member(body, "namespace");
+    if (model_kind_has_namespace(rq->kind) && ref.ns.len == 0)
+        ref.ns = admin_request_default_ns(rq);
+    struct store_read *read = admin_request_snapshot(rq);
+    if (read == NULL)
+        return false;
+    if (roles_allow(rq->roles, &ref, ROLES_WRITE) && stored_resource_get(read, &ref, &value) &&
+        (keeps_values || str_contains(value, STR(HIDDEN_FIELDS_NAME)))) {
+        *ret = admin_lookup_decode(rq->kind, value);
+        *revision = store_value_revision(value);
+    }
+    store_read_close(read);
+    return true;
+}
+
 void admin_input_put(struct admin_request *rq, json_t *body, struct model_problems *problems)
 {
-    struct model_resource *r = admin_input_decode(rq, body, problems);
-    if (r != NULL)
+    struct model_resource *stored = NULL;
+    uint64_t revision = 0;
+    uint64_t wanted = 0;
+    const bool keeps_values = hidden_input_has_placeholder(rq->kind, body);
+    if (!read_replaced(rq, body, keeps_values, &stored, &revision)) {
+        json_decref(body);
+        model_problems_finish(problems);
+        return;
+    }
+    struct model_resource *r = admin_input_decode(rq, body, stored, problems);
+    model_destroy(stored);
+    if (r == NULL)
+        return;
+    if (!admin_condition_parse(rq, &wanted))
+        model_destroy(r);
+    else if (keeps_values && (wanted == CHANGE_ANY || wanted == CHANGE_PRESENT))
+        admin_change_put_at(rq, r, revision, NULL); /* or it could undo a new value */
+    else
         admin_change_put(rq, r);
 }
 

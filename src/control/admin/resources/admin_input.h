@@ -21,8 +21,10 @@ struct str admin_input_string(const json_t *body, const char *field, struct str 
                               struct model_problems *problems);
 
 /* Decodes body as a resource of rq's kind. If there are problems, including earlier ones, it
- * responds with them and returns NULL. Takes ownership of body and finishes problems. */
+ * responds with them and returns NULL. Takes ownership of body and finishes problems. stored
+ * supplies the hidden fields; it may be NULL. */
 struct model_resource *admin_input_decode(struct admin_request *rq, json_t *body,
+                                          const struct model_resource *stored,
                                           struct model_problems *problems)
     __attribute__((warn_unused_result));
 

@@ -78,7 +78,8 @@ static void attempt(struct admin_request *rq)
     struct model_resource *stored = read_stored(rq, &ref, &revision);
     if (stored == NULL)
         return;
-    struct model_resource *put = admin_input_decode(rq, model_merge(stored, rq->patch), &problems);
+    struct model_resource *put =
+        admin_input_decode(rq, model_merge(stored, rq->patch), stored, &problems);
     model_destroy(stored);
     if (put == NULL)
         return;

@@ -1,5 +1,6 @@
 #include "control/admin/resources/admin_promote.h"
 
+#include "config/model/operations/hidden_fields.h"
 #include "control/admin/admin_authz.h"
 #include "control/admin/admin_lookup.h"
 #include "control/admin/admin_response.h"
@@ -73,6 +74,8 @@ static struct model_resource *merge(struct admin_request *rq, const struct model
         model_decode(MODEL_MODULE, whole, MODEL_FROM_API, NULL, "", &problems);
     if (merged == NULL)
         admin_response_problems(rq, &problems);
+    else
+        hidden_fields_inherit(merged, new);
     model_problems_finish(&problems);
     json_decref(whole);
     json_decref(source);

@@ -1,5 +1,6 @@
 #include "control/admin/status/admin_health.h"
 
+#include "config/model/operations/hidden_fields.h"
 #include "config/model/services/service_upstream.h"
 #include "control/admin/admin_authz.h"
 #include "control/admin/admin_lookup.h"
@@ -134,6 +135,7 @@ bool admin_health_is_failing(const json_t *endpoint)
 static json_t *describe_url(struct node_segment *node, const struct model_service *s,
                             const struct endpoint_set *set, size_t i)
 {
+    char shown[HIDDEN_FIELDS_URL_SIZE];
     const struct str url = set->urls[i];
     uint64_t key = node_upstream_key(node, str_of(s->ns), str_of(s->name), url);
     struct node_health_info info;
@@ -142,7 +144,8 @@ static json_t *describe_url(struct node_segment *node, const struct model_servic
     json_t *active = balancer_type_of(s->balance)->counts_in_flight
                          ? json_integer(node_counts_sum(node_segment_counts(node), key))
                          : json_null();
-    json_t *out = json_pack("{s:o, s:s, s:b, s:I, s:o}", "url", json_text_string(url), "state",
+    json_t *out = json_pack("{s:o, s:s, s:b, s:I, s:o}", "url",
+                            json_text_string(hidden_fields_show_url(s, url, shown)), "state",
                             states[info.probe], "ejected",
                             (int)(info.ejected_until_ns != 0 && s->max_fails > 0), "fails",
                             (json_int_t)info.fails, "active", active);

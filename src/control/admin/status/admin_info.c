@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "config/model/operations/hidden_fields.h"
 #include "config/model/operations/pem_fields.h"
 #include "control/admin/admin_authz.h"
 #include "control/admin/admin_query.h"
@@ -49,6 +50,7 @@ static bool add_entry(void *user, struct str key, struct str value)
                   e.msg);
     } else {
         pem_fields_remove_logged_keys(entry);
+        hidden_fields_hide_logged(entry);
         json_push(page->entries, entry);
     }
     page->left--;

@@ -89,3 +89,47 @@ bool credential_name_hides(struct str name, struct str value)
         str_starts_nocase(value, STR("Bearer ")) || str_starts_nocase(value, STR("Basic "));
     return credential_name_is_hidden(name) || (has_scheme && !is_public(name));
 }
+
+/* Matches the form of crypt(5), "$ID$" and a long rest, and the "{SHA}" of htpasswd. */
+static bool starts_with_hash(struct str text)
+{
+    enum { ID_MAX = 8, REST_MIN = 20 };
+    size_t at = 1;
+    while (at < text.len && at <= ID_MAX && is_alphanumeric(text.p[at]))
+        at++;
+    if (str_starts(text, STR("{SHA}")))
+        at = STR("{SHA}").len - 1;
+    else if (text.p[0] != '$' || at == 1 || at == text.len || text.p[at] != '$')
+        return false;
+    for (size_t i = at + 1; i <= at + REST_MIN; i++) {
+        if (i == text.len || (!is_alphanumeric(str_lower(text.p[i])) &&
+                              str_index(STR("./$=,+"), text.p[i], 0) == STR("./$=,+").len))
+            return false;
+    }
+    return true;
+}
+
+static bool has_url_credential(struct str text)
+{
+    const struct str rest = str_skip(text, str_index(text, '/', 0));
+    if (str_starts(rest, STR("//")) && str_index(rest, '@', 0) < str_index(rest, '/', 2))
+        return true;
+    for (size_t at = str_index(text, '?', 0); at < text.len;) {
+        const struct str pair = str_slice(text, at + 1, str_index(text, '&', at + 1));
+        const size_t equals = str_index(pair, '=', 0);
+        if (equals + 1 < pair.len && pair.p[equals + 1] != '{' && /* else a template */
+            credential_name_is_hidden(str_slice(pair, 0, equals)))
+            return true;
+        at += pair.len + 1;
+    }
+    return false;
+}
+
+bool credential_name_in_text(struct str text)
+{
+    for (size_t at = 0; at < text.len; at++) {
+        if ((text.p[at] == '$' || text.p[at] == '{') && starts_with_hash(str_skip(text, at)))
+            return true;
+    }
+    return str_index(text, ' ', 0) == text.len && has_url_credential(text);
+}

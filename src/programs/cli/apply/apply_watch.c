@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "config/model/operations/hidden_fields.h"
 #include "core/base/mem.h"
 #include "core/base/now.h"
 #include "core/base/time_units.h"
@@ -83,11 +84,33 @@ static enum exit_status leave(const struct apply_watch *w, int status, const cha
     return (enum exit_status)status;
 }
 
+static bool replaces_secret(const json_t *change)
+{
+    json_t *fields = json_object_get(change, "fields");
+    if (str_eq(json_text_member(change, "resource"), STR("secret")))
+        return fields != NULL;
+    char *text = json_dumps(fields, JSON_COMPACT);
+    const bool replaces = str_contains(str_of(text), STR(HIDDEN_FIELDS_CHANGED));
+    free(text);
+    return replaces;
+}
+
+/* Unlike "dgate revert", it is unattended, so a secret keeps its new value. */
+static json_t *revert_request(const struct apply_watch *w)
+{
+    json_t *body = json_pack("{s:I}", "undo", w->revision);
+    json_each (change, w->changes) {
+        if (replaces_secret(change))
+            json_put_string(body, "secrets", "auto");
+    }
+    return body;
+}
+
 static enum exit_status apply_revert(const struct apply_watch *w, const json_t *plan)
 {
     struct client_response response = {0};
-    json_t *body =
-        json_pack("{s:I, s:O}", "undo", w->revision, "plan", json_object_get(plan, "plan"));
+    json_t *body = revert_request(w);
+    json_put_shared(body, "plan", json_object_get(plan, "plan"));
     const enum exit_status status =
         api_call_plan(w->client, "/api/v1/rollback", NULL, body, NULL, &response);
     json_decref(body);
@@ -120,13 +143,22 @@ static enum exit_status revert(const struct apply_watch *w)
 {
     struct client_response response = {0};
     struct err guard = {0};
-    json_t *body = json_pack("{s:I, s:b}", "undo", w->revision, "onlyPlan", 1);
+    json_t *body = revert_request(w);
+    const bool keeps_secrets = json_object_get(body, "secrets") != NULL;
+    json_put_bool(body, "onlyPlan", true);
     enum exit_status status =
         api_call_plan(w->client, "/api/v1/rollback", NULL, body, NULL, &response);
     json_decref(body);
     if (status != EXIT_STATUS_OK) {
         diag_error("revision %lld was not reverted; see dgate history", w->revision);
+        if (keeps_secrets)
+            diag_hint("to undo it, run dgate revert %lld --secrets keep|restore", w->revision);
         return (enum exit_status)NOT_REVERTED;
+    }
+    const json_t *changes = json_object_get(json_object_get(response.json, "data"), "changes");
+    if (keeps_secrets && json_array_size(changes) == 0) {
+        client_response_finish(&response);
+        return leave(w, NOT_REVERTED, "it only replaced secrets, which may have leaked");
     }
     const bool is_safe = check_guards(w, response.json, &guard) == ERR_OK;
     if (is_safe || w->always_reverts) {

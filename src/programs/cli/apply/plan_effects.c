@@ -4,12 +4,13 @@
 #include <unistd.h>
 
 #include "config/file/json_file.h"
+#include "config/model/operations/hidden_fields.h"
+#include "config/model/operations/hidden_input.h"
 #include "core/base/file.h"
 #include "core/codec/json/json_access.h"
 #include "core/codec/text_encoding.h"
 #include "core/codec/url.h"
 #include "programs/cli/apply/plan_credentials.h"
-#include "programs/cli/apply/plan_former.h"
 #include "programs/cli/apply/plan_text.h"
 #include "programs/cli/client/print.h"
 #include "programs/cli/term/diag.h"
@@ -63,9 +64,12 @@ static json_t *empty_result(const char *left_out)
                      left_out != NULL ? json_sprintf("Not compared: %s", left_out) : NULL);
 }
 
-static json_t *compare(json_t *input)
+/* former has the hidden values of the old side; it may be NULL. */
+static json_t *compare(json_t *input, json_t *former)
 {
-    json_put(input, "secrets", plan_credentials_secrets(json_object_get(input, "variables")));
+    json_t *secrets = hidden_values_of(json_object_get(input, "variables"));
+    (void)json_array_extend(secrets, former);
+    json_put(input, "secrets", secrets);
     const int in = json_file_create(input);
     const int out = json_file_create(NULL);
     const char *args[] = {NULL, "--plan", NULL};
@@ -84,13 +88,28 @@ static json_t *fetch_export(struct client *c, const char *ns)
     buf_init(&path, LINE_MAX_BYTES);
     const bool fits =
         buf_add(&path, STR("/api/v1/export?namespace=")) && url_encode(&path, str_of(ns));
-    const struct client_request get = {.method = "GET", .path = buf_cstr(&path)};
+    const struct client_request get = {
+        .method = "GET", .path = buf_cstr(&path), .prefer = "hidden-values"};
     const bool ok =
         fits && client_send(c, &get, &response) == EXIT_STATUS_OK && response.status == HTTP_OK;
     json_t *resources = ok ? json_incref(response.json) : NULL;
     client_response_finish(&response);
     buf_finish(&path);
     return resources;
+}
+
+static bool has_placeholder(const json_t *lists)
+{
+    json_each_member (name, list, lists) {
+        enum model_kind kind = MODEL_ROUTE;
+        if (!model_kind_parse(str_slice(str_of(name), 0, strlen(name) - 1), &kind))
+            continue;
+        json_each (entry, list) {
+            if (hidden_input_has_placeholder(kind, entry))
+                return true;
+        }
+    }
+    return false;
 }
 
 static json_t *compare_with_server(json_t *input, struct client *c, const char *ns, json_t *plan)
@@ -100,11 +119,15 @@ static json_t *compare_with_server(json_t *input, struct client *c, const char *
         resources = fetch_export(c, ns);
     if (resources == NULL)
         return empty_result("all requests, because the server's resources cannot be exported");
-    json_put(input, "former", plan_former_suspects(resources, json_object_get(input, "body")));
+    if (has_placeholder(resources)) {
+        json_decref(resources);
+        return empty_result(
+            "all requests, because the server's hidden fields need the role editor");
+    }
     (void)json_object_update_new(input,
                                  json_pack("{s:o, s:s*, s:O*}", "exported", resources, "namespace",
                                            ns, "changes", json_object_get(plan, "changes")));
-    return compare(input);
+    return compare(input, json_object_get(resources, HIDDEN_VALUES_KEY));
 }
 
 void plan_effects_of_apply(struct plan_effects *p, struct client *c, const char *ns, json_t *plan)
@@ -159,24 +182,11 @@ enum exit_status plan_effects_conclude(const struct plan_effects *p, bool is_tex
     return EXIT_STATUS_FAILED;
 }
 
-static const json_t *resources_of(const json_t *config)
-{
-    return json_object_get(json_object_get(json_object_get(config, "keys"), "proxy"),
-                           "init_resources");
-}
-
 enum exit_status plan_effects_of_reload(struct plan_effects *p, const struct global_options *g)
 {
     const bool is_text = g->format != GLOBAL_OPTIONS_JSON && g->format != GLOBAL_OPTIONS_YAML;
-    const json_t *before = json_object_get(p->input, "before");
-    const bool is_running =
-        json_object_get(before, "store") != NULL || json_object_get(before, "storageDir") != NULL;
-    if (is_running) {
-        json_put(p->input, "former",
-                 plan_former_suspects(resources_of(json_object_get(before, "config")),
-                                      resources_of(json_object_get(p->input, "after"))));
-    }
-    p->result = compare(p->input);
+    const json_t *before = json_object_get(json_object_get(p->input, "before"), "config");
+    p->result = compare(p->input, json_object_get(before, HIDDEN_VALUES_KEY));
     json_t *plan = json_object_get(p->result, "plan");
     if (json_object_get(p->result, "usageError") != NULL)
         return plan_effects_conclude(p, false);
@@ -185,10 +195,7 @@ enum exit_status plan_effects_of_reload(struct plan_effects *p, const struct glo
         diag_error("%s", error != NULL ? error : "cannot compare the files");
         return EXIT_STATUS_FAILED;
     }
-    if (is_running)
-        plan_credentials_hide(plan, json_object_get(p->input, "variables"));
-    else
-        plan_credentials_hide_known(plan, json_object_get(p->input, "variables"));
+    plan_credentials_hide(plan, json_object_get(p->input, "variables"));
     json_put_shared(plan, "effects", json_object_get(p->result, "effects"));
     if (is_text)
         plan_text_print(plan);

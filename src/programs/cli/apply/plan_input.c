@@ -9,6 +9,7 @@
 #include "config/file/load/resource_file.h"
 #include "config/file/origins.h"
 #include "config/file/wrangler_file.h"
+#include "config/model/operations/hidden_fields.h"
 #include "core/base/container.h"
 #include "core/base/file.h"
 #include "core/codec/json/json_access.h"
@@ -251,6 +252,7 @@ enum exit_status plan_input_read(struct plan_input *in, const struct command_cal
     in->is_lone_project = in->is_project && in->files == 1;
     if (in->exact_files > 0 && in->exact_files == in->files)
         json_put_bool(in->body, "exact", true);
+    json_put(in->body, HIDDEN_VALUES_KEY, hidden_fields_values_in(in->body, in->variables));
     if (status == EXIT_STATUS_OK)
         status = check(in);
     if (status == EXIT_STATUS_OK)

@@ -30,6 +30,11 @@
             "without a prompt, fail if more resources would be deleted (default: 10)"              \
     }
 
+#define PLAN_INPUT_SECRETS                                                                         \
+    {                                                                                              \
+        "--secrets", NULL, "keep|restore",                                                         \
+            "keep the current values of secrets, or restore the old ones"                          \
+    }
 #define PLAN_INPUT_DRY_RUN                                                                         \
     {                                                                                              \
         "--dry-run", NULL, NULL, "show the plan and change nothing"                                \

@@ -6,9 +6,9 @@
 #include "programs/cli/client/command.h"
 #include "programs/cli/term/diag.h"
 
-enum { DRY_RUN };
+enum { SECRETS, DRY_RUN };
 
-static const struct usage_option OPTIONS[] = {PLAN_INPUT_DRY_RUN};
+static const struct usage_option OPTIONS[] = {PLAN_INPUT_SECRETS, PLAN_INPUT_DRY_RUN};
 
 static const struct usage USAGE = {
     .program = "dgate revert",
@@ -27,6 +27,7 @@ static enum exit_status revert(struct command_call *call)
     if (!str_to_u64(str_of(text), INT64_MAX, &revision) || revision == 0)
         return diag_usage("invalid revision %s; run dgate history to list the revisions", text);
     json_put_int(call->body, "undo", (json_int_t)revision);
+    json_put_string(call->body, "secrets", call->values[SECRETS]);
     const struct plan_run r = {.call = call,
                                .path = "/api/v1/rollback",
                                .body = call->body,

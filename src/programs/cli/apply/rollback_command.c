@@ -6,10 +6,11 @@
 #include "programs/cli/client/command.h"
 #include "programs/cli/term/diag.h"
 
-enum { TO, DELETES, DRY_RUN };
+enum { TO, SECRETS, DELETES, DRY_RUN };
 
 static const struct usage_option OPTIONS[] = {
     [TO] = {"--to", NULL, "REVISION", "last revision to keep (see dgate history)"},
+    [SECRETS] = PLAN_INPUT_SECRETS,
     [DELETES] = PLAN_INPUT_MAX_DELETES,
     [DRY_RUN] = PLAN_INPUT_DRY_RUN,
 };
@@ -20,7 +21,8 @@ static const struct usage USAGE = {
     .summary = "roll all resources back to an earlier revision",
     .text = "The rollback is one atomic change, which can itself be rolled back. Use --namespace "
             "to roll back one namespace. Users and keys that sites added are removed, and revoked "
-            "ones are not restored. Other documents are not affected.",
+            "ones are not restored. Other documents are not affected. Secrets keep their current "
+            "values.",
     .options = OPTIONS,
     .option_count = ARRAY_LEN(OPTIONS),
 };
@@ -30,6 +32,7 @@ static enum exit_status roll_back(struct command_call *call)
     if (!command_has(call, TO))
         return diag_usage("missing --to REVISION; run dgate history to list the revisions");
     json_put_int(call->body, "to", (json_int_t)call->numbers[TO]);
+    json_put_string(call->body, "secrets", call->values[SECRETS]);
     const struct plan_run r = {.call = call,
                                .path = "/api/v1/rollback",
                                .body = call->body,

@@ -304,7 +304,7 @@ static bool loses_guard(const struct pair *p)
     if (kind == MODEL_MODULE)
         return module_loses_guard(p);
     if (kind == MODEL_SECRET)
-        return p->former != NULL; /* it may have been replaced because it leaked */
+        return p->now == NULL; /* it may have been deleted because it leaked */
     return json_text_member(p->now, "clientCa").len > 0 ||
            (is_update && role_differs(p, FIELDS_RESTRICTS | FIELDS_TRUSTS | FIELDS_BODY_LIMIT));
 }

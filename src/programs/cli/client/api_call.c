@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "config/file/origins.h"
+#include "config/model/operations/hidden_values.h"
 #include "core/base/utf8.h"
 #include "core/codec/json/json_access.h"
 #include "core/codec/url.h"
@@ -124,11 +125,30 @@ static void translate_errors(json_t *body, const json_t *origins)
     }
 }
 
+/* 0.3.0 gives this error no code of its own. */
+enum exit_status api_call_send_compatible(struct client *c, const struct client_request *r,
+                                          struct client_response *ret)
+{
+    const enum exit_status status = client_send(c, r, ret);
+    if (status != EXIT_STATUS_OK || json_object_get(r->body, HIDDEN_VALUES_KEY) == NULL ||
+        !str_starts(json_text_member(ret->json, "error"), STR("unknown key " HIDDEN_VALUES_KEY)))
+        return status;
+    struct client_request request = *r;
+    json_t *body = json_copy(json_text_unconst(r->body));
+    (void)json_object_del(body, HIDDEN_VALUES_KEY);
+    request.body = body;
+    client_response_finish(ret);
+    *ret = (struct client_response){0};
+    const enum exit_status repeated = client_send(c, &request, ret);
+    json_decref(body);
+    return repeated;
+}
+
 enum exit_status api_call_send(struct client *c, const struct client_request *r,
                                struct client_response *ret)
 {
     struct client_response response = {0};
-    enum exit_status status = client_send(c, r, &response);
+    enum exit_status status = api_call_send_compatible(c, r, &response);
     if (status != EXIT_STATUS_OK)
         return status;
     translate_errors(response.json, r->origins);

@@ -9,6 +9,10 @@
 enum exit_status api_call_send(struct client *c, const struct client_request *r,
                                struct client_response *ret);
 
+/* UNTIL 0.4: like client_send(). A server that rejects the hidden values of an apply gets the rest. */
+enum exit_status api_call_send_compatible(struct client *c, const struct client_request *r,
+                                          struct client_response *ret);
+
 /* Returns EXIT_STATUS_OK for a 2xx response with a JSON body. Otherwise reports the error. */
 enum exit_status api_call_check(const struct client_response *a);
 

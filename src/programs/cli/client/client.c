@@ -161,6 +161,7 @@ static struct curl_slist *make_headers(struct client *c, const struct client_req
         list = add_header(list, "Content-Type",
                           is_patch ? "application/merge-patch+json" : "application/json");
     list = add_header(list, "If-Match", r->if_match);
+    list = add_header(list, "Prefer", r->prefer);
     list = add_header(list, "Last-Event-ID", r->last_event);
     if (t->token_header == NULL && str_starts(str_of(t->token), STR("dgt_")))
         return add_bearer(list, t->token);

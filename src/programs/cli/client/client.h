@@ -22,6 +22,7 @@ struct client_request {
     const json_t *origins;  /* api_call_send() only: config/file/origins.h for errors; or NULL */
     json_t *shown;          /* api_call_send() only: warnings not to print again; or NULL */
     const char *if_match;   /* ETag for If-Match, or NULL */
+    const char *prefer;     /* value of Prefer, or NULL */
     const char *last_event; /* value of Last-Event-ID, or NULL */
     bool dry_run;           /* api_call_resource() only: validates the change */
     bool is_quiet;          /* a missing response is not reported; see client_error() */

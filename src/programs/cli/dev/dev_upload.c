@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "config/file/origins.h"
+#include "config/model/operations/hidden_fields.h"
 #include "core/base/container.h"
 #include "core/base/hash.h"
 #include "core/base/mem.h"
@@ -196,7 +197,7 @@ static enum exit_status apply(struct dev_upload *u, json_t *body, const char *wr
 {
     const struct client_request request = {.method = "POST", .path = "/api/v1/apply", .body = body};
     json_put(body, "writer", json_string(writer));
-    const enum exit_status status = client_send(u->client, &request, ret);
+    const enum exit_status status = api_call_send_compatible(u->client, &request, ret);
     json_decref(body);
     return status;
 }
@@ -347,6 +348,7 @@ static enum exit_status send_all(struct dev_upload *u, const struct resource_fil
     struct upload_pass pass = {.u = u, .body = json_pack("{s:b}", "prune", 1)};
     for (size_t i = 0; i < ARRAY_LEN(ORDER) && status == EXIT_STATUS_OK; i++)
         status = send_list(&pass, ORDER[i], f);
+    json_put(pass.body, HIDDEN_VALUES_KEY, hidden_fields_values_in(pass.body, f->variables));
     if (status == EXIT_STATUS_OK)
         status = apply(u, json_incref(pass.body), u->writer, ret);
     json_decref(pass.body);

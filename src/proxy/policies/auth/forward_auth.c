@@ -22,6 +22,7 @@
 #include "proxy/request/forward/proxy_identity.h"
 #include "proxy/request/forward/proxy_pin.h"
 #include "proxy/request/proxy_error.h"
+#include "proxy/request/proxy_hidden.h"
 #include "proxy/request/request_variable.h"
 #include "proxy/upstream/upstream_url.h"
 
@@ -237,8 +238,9 @@ static enum proxy_action fail(struct proxy_request *r, const char *error)
 {
     struct str detail = {0};
     const char *text = "auth service unavailable";
-    if (!arena_printf(&r->down->arena, &detail, "%s: %s (%.*s)", text, error,
-                      STR_ARG(auth_state_config(r)->forward->url)))
+    const struct str url =
+        proxy_hidden_url(r, STR("/policies/auth/forward/url"), auth_state_config(r)->forward->url);
+    if (!arena_printf(&r->down->arena, &detail, "%s: %s (%.*s)", text, error, STR_ARG(url)))
         detail.len = 0;
     return proxy_error_reject(r, PROXY_CODE_FORWARD_AUTH_UNAVAILABLE, text, detail);
 }

@@ -16,6 +16,7 @@
 #include "proxy/request/client_ip.h"
 #include "proxy/request/modules/module_call.h"
 #include "proxy/request/proxy_error.h"
+#include "proxy/request/proxy_hidden.h"
 
 enum { CLIENT_ERROR = 400, SERVER_ERROR = 500, PATH_SHOWN = 512, ERROR_BODY_MAX = 2048 };
 
@@ -270,12 +271,13 @@ static struct str path_of(const struct proxy_request *r)
     const struct str target = r->down->request->target;
     const struct str path =
         r->path.len > 0 ? r->path : str_slice(target, 0, str_index(target, '?', 0));
-    return credential_mask(utf8_cut(path, PATH_SHOWN), &r->down->arena);
+    return credential_mask(utf8_cut(proxy_hidden_path(r, path), PATH_SHOWN), &r->down->arena);
 }
 
 bool request_failure_describe(const struct proxy_request *r, struct request_failure *ret)
 {
-    const struct str url = r->attempt.started ? r->attempt.url->text : (struct str){0};
+    const struct str url =
+        r->attempt.started ? upstream_url_shown(r->attempt.url) : (struct str){0};
     ret->is_rescued = false;
     ret->entry = (struct node_failures_entry){
         .time_ms = now_wall_ms(),

@@ -14,6 +14,7 @@
 #include "proxy/request/diagnose/request_failure.h"
 #include "proxy/request/diagnose/trace_recording.h"
 #include "proxy/request/modules/added_credentials.h"
+#include "proxy/request/proxy_hidden.h"
 
 enum { TEXT_MAX = 512, PARAMETERS_MAX = 32, PARAMETER_NAME_MAX = 64 };
 
@@ -82,6 +83,7 @@ static json_t *header_of(const struct writer *w, struct str name, const struct s
     if (value != NULL &&
         (safe_headers_has(name) || is_listed(w->session->show_headers, name, true)) &&
         !credential_name_hides(name, *value) && !is_policy_credential(w->r, name, false) &&
+        !proxy_hidden_has_name(w->r, name) &&
         (is_response || !added_credentials_has_header(w->r, name, *value))) {
         json_put_string(o, "value", "");
         set_text(w, o, "value", without_query(w, *value));
@@ -107,7 +109,7 @@ static json_t *parameter_of(const struct writer *w, struct str pair)
     const bool is_shown =
         is_listed(w->session->show_query, name, false) && str_index(name, '%', 0) == name.len &&
         str_index(name, '+', 0) == name.len && !credential_name_is_hidden(name) &&
-        !is_policy_credential(w->r, name, true) &&
+        !is_policy_credential(w->r, name, true) && !proxy_hidden_has_name(w->r, name) &&
         !added_credentials_has_parameter(w->r, &(struct url_param){.text = pair, .name = name});
     json_t *o = json_pack("{s:s}", "name", "***");
     if (is_shown || (equals + 1 < pair.len && !str_eq(str_skip(pair, equals), STR("=="))))

@@ -15,6 +15,7 @@
 #include "proxy/request/modules/module_subrequest.h"
 #include "proxy/request/modules/module_websocket.h"
 #include "proxy/request/proxy_error.h"
+#include "proxy/request/proxy_hidden.h"
 
 enum {
     MEMORY_MAX = 128 * 1024,
@@ -233,7 +234,8 @@ static void add_policy(struct proxy_request *r, struct trace_recording *t, enum 
     if (action == PROXY_NEXT && t->step == PROXY_SELECT_SERVICE && r->service_model != NULL)
         (void)!arena_printf(&t->arena, &s.detail, "service %s", r->service_model->name);
     if (action == PROXY_NEXT && t->step == PROXY_REWRITE)
-        (void)!arena_printf(&t->arena, &s.detail, "path %.*s", STR_ARG(r->upstream_path));
+        (void)!arena_printf(&t->arena, &s.detail, "path %.*s",
+                            STR_ARG(proxy_hidden_upstream_path(r, r->upstream_path)));
     if (action == PROXY_NEXT && t->step == PROXY_REQUEST_HEADERS && r->attempt.secrets != NULL)
         s.detail = describe_secrets(t, r->attempt.secrets);
     add(t, &s);
@@ -268,7 +270,8 @@ static void add_attempt(struct proxy_request *r, struct trace_recording *t,
     struct trace_recording_step s = step_of(t, "upstream", t->name);
     compare_headers(r, t, &s);
     s.status = a->status;
-    s.path = keep_url(r, t, str_slice(a->target, 0, str_index(a->target, '?', 0)));
+    s.path = keep_url(
+        r, t, proxy_hidden_upstream_path(r, str_slice(a->target, 0, str_index(a->target, '?', 0))));
     if (action == PROXY_NEXT) {
         s.outcome = "responded";
     } else if (action == PROXY_SUSPEND || has_failed(r, action)) {
@@ -427,7 +430,7 @@ void trace_recording_before(struct proxy_request *r)
     t->begin_ns = now_mono_ns();
     if (r->step == PROXY_ATTEMPT) {
         r->attempt.status = 0;
-        t->name = keep(t, r->attempt.url->text);
+        t->name = keep(t, upstream_url_shown(r->attempt.url));
     } else if (r->step == PROXY_MODIFY_RESPONSE) { /* the response may come from the cache */
         update(t, &t->response, &r->response.head.headers, NULL);
     }

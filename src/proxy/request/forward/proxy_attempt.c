@@ -77,7 +77,7 @@ enum proxy_action proxy_attempt_abort_response(struct proxy_request *r)
         return proxy_request_abort(r, a->reset.code);
     proxy_request_count(r, PROXY_COUNTER_UPSTREAM_ERRORS);
     log_warn("proxy", "request %.*s: response from upstream %.*s was aborted: %s", STR_ARG(r->id),
-             STR_ARG(a->url->text),
+             STR_ARG(upstream_url_shown(a->url)),
              a->too_large ? "response body exceeds maxResponseBody"
                           : exchange_reset_text(a->reset.code));
     return proxy_request_abort(r, a->reset.code);
@@ -460,7 +460,7 @@ static enum proxy_action on_failure(struct proxy_request *r)
     if (has_next)
         return start_again(r);
     proxy_balancer_on_failure(r);
-    const struct str failed = a->url->text;
+    const struct str failed = upstream_url_shown(a->url);
     if (is_released && (!is_timeout(a) || proxy_balancer_exclude(r)) && proxy_balancer_next(r))
         return start_again(r);
     /* The next address of a host name is part of connecting, and costs no retry. */
@@ -485,7 +485,7 @@ static bool wants_status_retry(const struct proxy_request *r)
 static enum proxy_action retry_after_status(struct proxy_request *r)
 {
     struct proxy_attempt *a = &r->attempt;
-    const struct str failed = a->url->text;
+    const struct str failed = upstream_url_shown(a->url);
     if (!wants_status_retry(r) || !proxy_retry_withdraw(r))
         return PROXY_NEXT;
     proxy_balancer_end(r); /* while the balancer still names this endpoint */
@@ -607,9 +607,9 @@ enum proxy_action proxy_attempt_raise(struct proxy_request *r)
     if (r->policy != NULL && proxy_policy_upstream_error(r))
         return PROXY_JUMP;
     struct str detail = {0};
-    if (!arena_printf(&r->down->arena, &detail, "%s%s%s (%.*s)", text,
-                      a->reset.detail != NULL ? ": " : "",
-                      a->reset.detail != NULL ? a->reset.detail : "", STR_ARG(a->url->text)))
+    if (!arena_printf(
+            &r->down->arena, &detail, "%s%s%s (%.*s)", text, a->reset.detail != NULL ? ": " : "",
+            a->reset.detail != NULL ? a->reset.detail : "", STR_ARG(upstream_url_shown(a->url))))
         detail.len = 0;
     return proxy_error_fail(r, &(struct proxy_failure){.code = code_of(a),
                                                        .message = text,

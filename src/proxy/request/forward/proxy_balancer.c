@@ -502,13 +502,13 @@ static void report(struct proxy_request *r, bool ok, const char *why)
         log_warn("proxy",
                  "service %s/%s: %.*s%s is ejected for %llu ms after %u consecutive failures; last "
                  "error: %s",
-                 model->ns, model->name, STR_ARG(url->text), address,
+                 model->ns, model->name, STR_ARG(upstream_url_shown(url)), address,
                  (unsigned long long)(s->health_policy.fail_ns / NS_PER_MS),
                  s->health_policy.max_fails, why);
         break;
     case NODE_HEALTH_RESTORED:
         log_info("proxy", "service %s/%s: %.*s%s is restored", model->ns, model->name,
-                 STR_ARG(url->text), address);
+                 STR_ARG(upstream_url_shown(url)), address);
         if (c->address != NULL && model->upstream.slow_start_ns > 0 && proxy_address_is_alone(r))
             node_health_begin_slow_start(health, s->health[c->index].key, now_mono_ns());
         break;

@@ -14,6 +14,7 @@
 #include "proxy/request/client_country.h"
 #include "proxy/request/client_ip.h"
 #include "proxy/request/proxy_backend.h"
+#include "proxy/request/proxy_hidden.h"
 #include "proxy/request/proxy_policy.h"
 #include "script/script.h"
 #include "script/script_log_fields.h"
@@ -50,44 +51,61 @@ uint64_t proxy_access_log_body_sent(const struct proxy_request *r)
     return none ? 0 : r->down->body_sent;
 }
 
-/* Masks keys beyond those that the policy knows: a client may send one in another parameter, or to
- * a path without a route. */
-static struct str mask_keys(const struct proxy_request *r, struct str url)
+static bool is_secret_parameter(const struct proxy_request *r, const struct url_param *param)
 {
-    struct arena *memory = &r->down->arena;
-    if (r->policy != NULL)
-        url = proxy_policy_mask_url(r, url);
-    return credential_mask(url, memory);
+    struct buf name;
+    if (param->value.len == 0 || str_index(param->name, '%', 0) == param->name.len)
+        return param->value.len > 0 &&
+               (credential_name_is_hidden(param->name) || proxy_hidden_has_name(r, param->name));
+    buf_init(&name, param->name.len);
+    const bool is_secret =
+        !url_decode(&name, param->name, true) || credential_name_is_hidden(buf_str(&name));
+    buf_finish(&name);
+    return is_secret;
 }
 
-/* The target of a subrequest is from a module, which may have put a secret into the query. */
-static struct str mask_parameters(struct str target, struct arena *a)
+/* Allocates only if a parameter is masked. */
+static struct str mask_parameters(const struct proxy_request *r, struct str url, size_t mark)
 {
-    struct str path;
-    struct str query;
+    struct str query = str_skip(url, mark + 1);
     struct url_param param;
     struct buf masked;
-    bool has_query = false;
-    url_split_target(target, &path, &query, &has_query);
-    if (query.len == 0)
-        return target;
-    buf_init(&masked, 2 * target.len);
-    bool ok = buf_add(&masked, path);
+    size_t copied = 0;
+    bool ok = true;
+    buf_init(&masked, 2 * url.len);
     while (ok && url_next_param(&query, &param)) {
-        const bool is_secret = param.value.len > 0 && credential_name_matches(param.name);
-        ok = buf_add(&masked, masked.len == path.len ? STR("?") : STR("&")) &&
-             (is_secret ? buf_add(&masked, param.name) && buf_add(&masked, STR("=***"))
-                        : buf_add(&masked, param.text));
+        if (!is_secret_parameter(r, &param))
+            continue;
+        const size_t value = (size_t)(param.value.p - url.p);
+        ok = buf_add(&masked, str_slice(url, copied, value)) && buf_add(&masked, STR("***"));
+        copied = value + param.value.len;
     }
-    ok = ok && arena_copy(a, buf_str(&masked), &target);
+    if (ok && copied == 0)
+        return url;
+    struct str result = str_slice(url, 0, mark);
+    if (ok && buf_add(&masked, str_skip(url, copied)))
+        (void)!arena_copy(&r->down->arena, buf_str(&masked), &result);
     buf_finish(&masked);
-    return ok ? target : path;
+    return result;
+}
+
+/* Masks keys beyond those that the policy knows: a client may send one in another parameter, or to
+ * a path without a route. */
+static struct str mask_url(const struct proxy_request *r, struct str url)
+{
+    if (url.len == 0)
+        return url;
+    if (r->policy != NULL)
+        url = proxy_policy_mask_url(r, url);
+    const char *mark = url.len > 0 ? memchr(url.p, '?', url.len) : NULL;
+    if (mark != NULL)
+        url = mask_parameters(r, url, (size_t)(mark - url.p));
+    return credential_mask(url, &r->down->arena);
 }
 
 struct str proxy_access_log_target(const struct proxy_request *r)
 {
-    const struct str target = r->down->request->target;
-    return mask_keys(r, r->subrequest != NULL ? mask_parameters(target, &r->down->arena) : target);
+    return mask_url(r, proxy_hidden_path(r, r->down->request->target));
 }
 
 static void write_with_fields(struct script_log_fields *f)
@@ -118,7 +136,7 @@ static void describe_upstream(const struct proxy_request *r, struct access_recor
         memcpy(ret->added, inner->added, sizeof(ret->added));
         return;
     }
-    ret->upstream = r->attempt.url != NULL ? r->attempt.url->text : (struct str){0};
+    ret->upstream = r->attempt.url != NULL ? upstream_url_shown(r->attempt.url) : (struct str){0};
     ret->upstream_us = duration_us_or_none(r->times.head_ns);
     ret->retries = r->attempt.retries;
     ret->service = proxy_backend_name(r);
@@ -171,7 +189,7 @@ void proxy_access_log_end(const struct proxy_request *r)
         .has_grpc_status = r->grpc.has_status,
         .grpc_status = r->grpc.status,
         .user_agent = received_value(r, STR("User-Agent")),
-        .referer = mask_keys(r, received_value(r, STR("Referer"))),
+        .referer = mask_url(r, received_value(r, STR("Referer"))),
     };
     describe_upstream(r, &record);
     char line[ACCESS_RECORD_MAX] __attribute__((uninitialized));

@@ -9,6 +9,7 @@
 #include "proxy/request/client_ip.h"
 #include "proxy/request/proxy_backend.h"
 #include "proxy/request/proxy_error.h"
+#include "proxy/request/proxy_hidden.h"
 #include "proxy/request/proxy_spans.h"
 
 enum { SPANS_MAX = 32, SHARE_ALL = 1000000 };
@@ -110,7 +111,9 @@ static bool describe_attempt(struct proxy_request *r, struct proxy_span *s)
     s->secure = r->attempt.url->secure;
     return arena_copy(a, r->method, &s->method) &&
            arena_copy(a, r->attempt.url->authority, &s->authority) &&
-           arena_copy(a, str_slice(target, 0, str_index(target, '?', 0)), &s->path);
+           arena_copy(
+               a, proxy_hidden_upstream_path(r, str_slice(target, 0, str_index(target, '?', 0))),
+               &s->path);
 }
 
 bool proxy_trace_attempt_begin(struct proxy_request *r)
@@ -195,9 +198,9 @@ void proxy_trace_end(struct proxy_request *r)
         .spans = t->spans,
         .span_count = t->span_count,
         .method = r->down->request->method,
-        .path = r->path,
+        .path = proxy_hidden_path(r, r->path),
         .host = r->down->request->authority,
-        .pattern = t->pattern,
+        .pattern = proxy_hidden_path(r, t->pattern),
         .secure = client_ip_secure(r),
         .version = r->down->request->version,
         .code = r->failure.status != 0 ? proxy_error_code(&r->failure) : NULL,

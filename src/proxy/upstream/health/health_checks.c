@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/model/operations/hidden_fields.h"
 #include "config/model/services/service_upstream.h"
 #include "core/base/hash.h"
 #include "core/base/hmap.h"
@@ -157,16 +158,22 @@ static void record_result(struct target *t, bool ok, const char *why)
     /* One success is enough if the status is unknown. */
     bool enough = ok ? t->probe == NODE_HEALTH_UNKNOWN || t->streak >= s->healthy_threshold
                      : t->streak >= s->unhealthy_threshold;
+    char space[HIDDEN_FIELDS_URL_SIZE];
+    const char *url =
+        hidden_fields_show_url(
+            s, str_of(t->parent != NULL && s->hidden_fields != NULL ? t->parent->url : t->url),
+            space)
+            .p;
     if (!enough) {
-        log_debug("health", "service %s/%s: %s: %s", s->ns, s->name, t->url, why);
+        log_debug("health", "service %s/%s: %s: %s", s->ns, s->name, url, why);
         return;
     }
     if (ok)
-        log_info("health", "service %s/%s: %s is up", s->ns, s->name, t->url);
+        log_info("health", "service %s/%s: %s is up", s->ns, s->name, url);
     else {
         log_warn("health",
                  "service %s/%s: %s is down after %u consecutive failed checks; last error: %s",
-                 s->ns, s->name, t->url, t->streak, why);
+                 s->ns, s->name, url, t->streak, why);
     }
     set_probe(t, ok ? NODE_HEALTH_UP : NODE_HEALTH_DOWN);
     if (t->parent != NULL)

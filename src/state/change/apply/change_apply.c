@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "config/model/operations/hidden_fields.h"
 #include "config/model/roles.h"
 #include "core/base/hash.h"
 #include "core/base/log.h"
@@ -281,8 +282,11 @@ static void compare_whole(struct apply *a, struct change_differences *d)
 
 static void compare_history(struct apply *a, struct change_differences *d)
 {
-    struct change_owners owners = {
-        .differences = d, .roles = a->request.roles, .ops = &a->members, .notes = &a->writer.notes};
+    struct change_owners owners = {.differences = d,
+                                   .secrets = a->request.secrets,
+                                   .roles = a->request.roles,
+                                   .ops = &a->members,
+                                   .notes = &a->writer.notes};
     change_members_finish(&a->members);
     change_writer_finish(&a->writer);
     if (a->request.undo != 0)
@@ -398,6 +402,8 @@ void change_apply(struct change_sink *sink, struct store *store,
         .sink = sink, .store = store, .request = *request, .done = done, .user = user};
     a->request.lists = json_incref(request->lists);
     change_target_lists_init(&a->lists, a->request.lists);
+    if (change_readable_format(sink) >= HIDDEN_FIELDS_FORMAT) /* UNTIL 0.4: the condition */
+        hidden_values_init(&a->lists.hidden, json_object_get(request->lists, HIDDEN_VALUES_KEY));
     a->request.roles = json_incref(request->roles);
     a->request.ns = copy(request->ns);
     a->request.source = copy(request->source);

@@ -11,6 +11,13 @@
 
 enum { CHANGE_APPLY_PLAN_SIZE = 17 };
 
+/* What a rollback does with a secret value that has been replaced since. */
+enum change_apply_secrets {
+    CHANGE_APPLY_SECRETS_RESTORE,
+    CHANGE_APPLY_SECRETS_KEEP,
+    CHANGE_APPLY_SECRETS_AUTO, /* keeps it, and fails if it would go to another destination */
+};
+
 /* Strings are copied; references are taken to lists and roles. The entries of the lists are
  * replaced by null. */
 struct change_apply_request {
@@ -18,7 +25,9 @@ struct change_apply_request {
     uint64_t undo; /* revert that change; if 0: */
     uint64_t to;   /* return to the state at that revision, */
     struct str ns; /* in that namespace; "": in all */
-    /* {"routes":[...], ...}, as in proxy.init_resources; the list names are already checked */
+    enum change_apply_secrets secrets;
+    /* {"routes":[...], ...}, as in proxy.init_resources; the list names are already checked. It may
+     * have HIDDEN_VALUES_KEY. */
     json_t *lists;
     struct str default_ns; /* for resources without a namespace; "": each must have one */
     struct str set;        /* "": none */

@@ -3,8 +3,11 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "config/model/operations/hidden_fields.h"
 #include "config/model/policies/policies.h"
 #include "config/model/roles.h"
+#include "core/codec/json/json.h"
+#include "state/change/stored_resource.h"
 #include "state/change/validate/change_set.h"
 #include "state/commit/history.h"
 
@@ -36,6 +39,18 @@ static bool reject_viewer(struct change_authz *a, const char *verb, const struct
     return false;
 }
 
+/* Whether a plan has a difference would confirm a guess. */
+static bool has_hidden_fields(const struct change_authz *a, const struct model_ref *ref)
+{
+    struct str value = {0};
+    if (!hidden_fields_exist_in(ref->kind) || !stored_resource_get(a->read, ref, &value))
+        return false;
+    json_t *stored = json_text_parse(store_value_json(value), NULL);
+    const bool has = hidden_fields_has_stored(ref->kind, stored);
+    json_decref(stored);
+    return has;
+}
+
 bool change_authz_listed(void *user, const struct model_ref *ref)
 {
     struct change_authz *a = user;
@@ -44,7 +59,8 @@ bool change_authz_listed(void *user, const struct model_ref *ref)
     if (roles_check(a->request->roles, ref, writes ? ROLES_WRITE : ROLES_READ, a->rejection) !=
         ERR_OK)
         return false;
-    if (!is_editor(a, ref) && change_visibility_is_private(&a->visibility_cache, a->read, ref))
+    if (!is_editor(a, ref) && (change_visibility_is_private(&a->visibility_cache, a->read, ref) ||
+                               has_hidden_fields(a, ref)))
         return reject_viewer(a, "plan", ref);
     return true;
 }

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "config/model/operations/hidden_fields.h"
 #include "config/model/policies/policies.h"
 #include "config/model/site_credentials.h"
 #include "core/base/mem.h"
@@ -168,6 +169,7 @@ static bool compare(struct change_differences *d, struct str key, struct model_r
     struct model_resource *stored = read_stored(d, wanted->kind, key, &revision);
     char *set = change_set_of(d->read, key, &joined);
     complete(d, wanted, stored, revision);
+    hidden_fields_inherit(wanted, stored);
     share_empty_policies(d, wanted);
     const bool same = is_same(wanted, stored);
     const bool joins = wanted_set != NULL && !str_eq(str_of(set), *wanted_set);

@@ -2,6 +2,7 @@
  * changes by versions without history, they come from the change log. */
 #include "state/change/apply/change_history.h"
 
+#include "config/model/operations/hidden_fields.h"
 #include "config/model/roles.h"
 #include "core/base/container.h"
 #include "core/base/now.h"
@@ -74,7 +75,9 @@ static void add_address(struct page *p, json_t *change, struct str before)
 {
     static const char *const names[] = {"hosts", "listeners", "defaultPorts", "paths"};
     p->memory += json_scan_measure(before).memory;
-    json_t *route = json_text_parse(before, NULL);
+    json_t *stored = json_text_parse(before, NULL);
+    json_t *route = hidden_fields_hide(MODEL_ROUTE, json_incref(stored),
+                                       json_object_get(stored, HIDDEN_FIELDS_NAME));
     json_t *address = json_object();
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         json_t *value = json_object_get(route, names[i]);
@@ -85,6 +88,7 @@ static void add_address(struct page *p, json_t *change, struct str before)
         json_put_shared(change, "address", address);
     json_decref(address);
     json_decref(route);
+    json_decref(stored);
 }
 
 /* before and after are JSON text; empty: the resource did not exist. */

@@ -10,6 +10,7 @@
 /* The caller sets the first group of members, which are borrowed, and zeroes the rest. */
 struct change_owners {
     struct change_differences *differences;
+    enum change_apply_secrets secrets;
     const json_t *roles;
     struct change_members *ops;   /* submit them with the change */
     struct model_problems *notes; /* what is not restored */

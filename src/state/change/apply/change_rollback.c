@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "core/codec/json/json.h"
 #include "state/change/apply/change_credentials.h"
+#include "state/change/apply/change_kept.h"
 #include "state/change/apply/change_writer.h"
 #include "state/change/change_entry.h"
 #include "state/change/change_memory.h"
@@ -25,6 +26,7 @@ struct rollback {
     struct str ns;
     bool only_latest; /* a resource that changed again after revision to + 1 is a problem */
     struct hmap visited;
+    struct change_kept kept;
     bool has_credentials; /* the changes concern those of a site */
 };
 
@@ -81,7 +83,8 @@ static void restore_value(struct rollback *b, const struct model_ref *ref, struc
             ? NULL
             : model_decode_stored(ref->kind, store_value_json(value), &e);
     if (former != NULL)
-        change_owners_restore(b->owners, key, former, label);
+        change_owners_restore(b->owners, key, change_kept_merge(&b->kept, key, former, label),
+                              label);
     else
         model_problems_add(b->problems, label, "cannot read its earlier version: %s", e.msg);
 }
@@ -123,6 +126,8 @@ static bool restore_moved(void *user, struct str key)
 
 static void restore_all(struct rollback *b)
 {
+    b->kept = (struct change_kept){
+        .owners = b->owners, .problems = b->problems, .mode = b->owners->secrets};
     change_owners_begin(b->owners, b->to, b->only_latest);
     if (b->only_latest)
         history_each(b->differences->read, b->to + 1, restore, b);
@@ -131,6 +136,7 @@ static void restore_all(struct rollback *b)
     change_owners_each_moved(b->owners, restore_moved, b);
     b->has_credentials = change_credentials_roll_back(
         b->owners, b->to + 1, b->only_latest ? b->to + 1 : UINT64_MAX, b->ns, b->problems);
+    change_kept_end(&b->kept);
     change_owners_end(b->owners);
 }
 

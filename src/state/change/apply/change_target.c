@@ -5,6 +5,8 @@
 #include <stdlib.h>
 
 #include "config/model/fields/fields.h"
+#include "config/model/operations/hidden_fields.h"
+#include "config/model/operations/hidden_input.h"
 #include "config/model/operations/pem_fields.h"
 #include "config/model/operations/relations.h"
 #include "core/base/mem.h"
@@ -27,7 +29,7 @@ struct reader {
     change_target_allow_fn allow; /* used by read_entry() */
     void *user;
     bool is_rejected;
-    bool wants_stated;
+    const struct change_target_lists *lists;
 };
 
 struct str change_target_key(const struct change_target_item *item)
@@ -162,6 +164,29 @@ static bool is_allowed(struct reader *d, const struct model_resource *r)
     return !d->is_rejected;
 }
 
+/* Decodes an entry with placeholders. The store is read only for a caller who may list it. */
+static struct model_resource *decode_hidden(struct reader *d, enum model_kind kind, json_t *entry,
+                                            const char *path)
+{
+    struct str value = {0};
+    struct err e = {0};
+    struct model_ref ref = {.kind = kind, .name = json_text_str(fields_member(entry, "name"))};
+    if (model_kind_has_namespace(kind))
+        ref.ns = json_text_str(fields_member(entry, "namespace"));
+    if (model_kind_has_namespace(kind) && ref.ns.len == 0)
+        ref.ns = str_of(d->default_ns);
+    d->is_rejected = !d->allow(d->user, &ref);
+    if (d->is_rejected)
+        return NULL;
+    struct model_resource *stored = stored_resource_get(d->read, &ref, &value)
+                                        ? model_decode_stored(kind, store_value_json(value), &e)
+                                        : NULL;
+    const struct hidden_input in = {stored, MODEL_FROM_CONFIG, d->default_ns, path};
+    struct model_resource *r = hidden_input_decode(kind, entry, &in, d->problems);
+    model_destroy(stored);
+    return r;
+}
+
 static void read_entry(struct reader *d, enum model_kind kind, json_t *given, const char *path)
 {
     const struct fields_field *hidden = hidden_field_of(kind);
@@ -171,15 +196,19 @@ static void read_entry(struct reader *d, enum model_kind kind, json_t *given, co
     const bool is_key = inherited && hidden->certificate != NULL;
     json_t *cert = is_key ? take_certificate(kind, entry, hidden) : NULL;
     struct model_resource *r =
-        model_decode(kind, entry, MODEL_FROM_CONFIG, d->default_ns, path, d->problems);
+        hidden_input_has_placeholder(kind, entry)
+            ? decode_hidden(d, kind, entry, path)
+            : model_decode(kind, entry, MODEL_FROM_CONFIG, d->default_ns, path, d->problems);
     json_decref(entry);
+    if (r != NULL)
+        (void)hidden_fields_mark(r, &d->lists->hidden);
     if (r != NULL && !is_allowed(d, r)) {
         model_destroy(r);
         r = NULL;
     }
     if (r != NULL)
         add(d, r, path, inherited ? hidden : NULL);
-    if (r != NULL && d->wants_stated)
+    if (r != NULL && d->lists->wants_stated)
         d->target->v[d->target->n - 1]->stated = change_merge_stated(kind, given);
     if (r != NULL && is_key)
         restore_certificate(d, d->target->v[d->target->n - 1], hidden, cert);
@@ -205,6 +234,7 @@ void change_target_lists_init(struct change_target_lists *l, json_t *json)
 void change_target_lists_finish(struct change_target_lists *l)
 {
     buf_finish(&l->text);
+    hidden_values_finish(&l->hidden);
 }
 
 static json_t *list_of(const struct change_target_lists *l, enum model_kind kind,
@@ -267,7 +297,7 @@ void change_target_init(struct change_target *t, struct store_read *read,
                         struct change_target_lists *lists, const char *default_ns,
                         change_target_allow_fn allow, void *user, struct model_problems *problems)
 {
-    struct reader d = {t, read, default_ns, problems, allow, user, false, lists->wants_stated};
+    struct reader d = {t, read, default_ns, problems, allow, user, false, lists};
     read_lists(&d, lists, MODEL_KIND_COUNT, read_entry);
 }
 

@@ -2,6 +2,7 @@
 #ifndef STATE_CHANGE_APPLY_CHANGE_TARGET_H
 #define STATE_CHANGE_APPLY_CHANGE_TARGET_H
 
+#include "config/model/operations/hidden_values.h"
 #include "core/base/hmap.h"
 #include "state/change/apply/change_apply.h"
 #include "state/change/apply/change_merge.h"
@@ -30,6 +31,7 @@ struct change_target_lists {
     struct buf text; /* one line per entry */
     bool is_packed;
     bool wants_stated;
+    struct hidden_values hidden; /* the resources get marks for these */
 };
 
 void change_target_lists_init(struct change_target_lists *l, json_t *json);

@@ -194,10 +194,10 @@ static bool retire(void *user, struct str name, struct str value)
 /* Records are not encrypted, and a hash would confirm a guessed secret. */
 static bool has_secret(const struct model_resource *r)
 {
-    if (!change_secrets_in_resource(r->kind, NULL))
+    if (!change_secrets_has_redacted(r->kind, NULL))
         return false;
     json_t *json = model_encode(r, MODEL_TO_STORE);
-    const bool has = change_secrets_in_resource(r->kind, json);
+    const bool has = change_secrets_has_redacted(r->kind, json);
     json_decref(json);
     return has;
 }

@@ -20,6 +20,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/model/operations/hidden_fields.h"
 #include "config/model/roles.h"
 #include "core/base/fair_pool.h"
 #include "core/base/ilist.h"
@@ -30,6 +31,7 @@
 #include "state/change/change_log.h"
 #include "state/change/change_memory.h"
 #include "state/change/change_reader.h"
+#include "state/change/change_secrets.h"
 #include "state/change/kv/change_idempotency.h"
 #include "state/change/pipeline/change_locks.h"
 #include "state/change/pipeline/change_plan.h"
@@ -99,6 +101,7 @@ struct change {
     bool is_rollback;
     bool is_derived;
     bool is_from_module;
+    bool hides_fields;
     bool has_share; /* the namespaces' shares of the store apply */
     struct store_shares_claim share;
     uint64_t last_change; /* precondition of a restore */
@@ -261,12 +264,17 @@ static bool is_put(const struct change *c)
     return c->parts.n == 1 && c->parts.v[0].command == CHANGE_PUT;
 }
 
+static json_t *encode_put(const struct change *c)
+{
+    return model_encode(c->parts.v[0].resource, c->hides_fields ? MODEL_TO_LOG : MODEL_TO_API);
+}
+
 /* Builds the idempotency record from the expected response. */
 static enum err_code make_idempotency_record(struct change *c)
 {
     struct change_result response = c->result;
     response.created = is_put(c) && c->parts.v[0].revision == 0;
-    response.stored = is_put(c) ? model_encode(c->parts.v[0].resource, MODEL_TO_API) : NULL;
+    response.stored = is_put(c) ? encode_put(c) : NULL;
     const enum err_code code = change_idempotency_record(
         &c->record, c->sink->store, &c->idempotency, &response,
         is_put(c) && c->parts.v[0].same ? c->parts.v[0].revision : 0, &c->result.error);
@@ -307,6 +315,17 @@ static enum err_code check_format(struct change *c)
                                   : "some cluster nodes do not support: upgrade them first");
     }
     return ERR_OK;
+}
+
+/* UNTIL 0.4: a write that an older version could read does not wait for its marks. */
+static void drop_unreadable_marks(struct change *c)
+{
+    if (c->is_restore || change_readable_format(c->sink) >= HIDDEN_FIELDS_FORMAT)
+        return;
+    for (size_t i = 0; i < c->parts.n; i++) {
+        if (c->parts.v[i].resource != NULL)
+            hidden_fields_unmark(c->parts.v[i].resource);
+    }
 }
 
 /* Any delete or update may be a revocation: a smaller role, a new password, a new CRL.
@@ -422,7 +441,7 @@ static void check_view(struct change *c)
 {
     struct change_sink *s = c->sink;
     struct err *e = &c->result.error;
-    if (change_precondition_items(&c->parts, &c->result) != ERR_OK ||
+    if (change_precondition_items(&c->parts, c->hides_fields, &c->result) != ERR_OK ||
         change_precondition_set(&c->parts, c->set, c->set_revision,
                                 change_view_set_revision(c->view, str_of(c->set)), e) != ERR_OK)
         return;
@@ -436,6 +455,7 @@ static void check_view(struct change *c)
         change_set_check(c->parts.v, c->parts.n, str_of(c->set), &c->result.problems);
     if (c->result.problems.n == 0 && e->code == ERR_OK)
         check_hosts(c);
+    change_secrets_mask(c->parts.v, c->parts.n, &c->result);
     if (c->result.problems.n > 0) {
         summarize_problems(c);
     } else if (e->code == ERR_OK && check_format(c) == ERR_OK) {
@@ -451,6 +471,7 @@ static void check(struct change *c)
 {
     struct change_sink *s = c->sink;
     drop_plan(c);
+    drop_unreadable_marks(c);
     if (change_view_create(s->store, s->routes, c->parts.v, c->parts.n,
                            s->options.default_namespace, &c->view, &c->result.error) != ERR_OK)
         return;
@@ -492,7 +513,7 @@ static void start(struct change *c)
     c->result.created = !failed && is_put(c) && c->parts.v[0].revision == 0;
     c->at = 0;
     if (!failed && c->dry_run && is_put(c))
-        c->result.stored = model_encode(c->parts.v[0].resource, MODEL_TO_API);
+        c->result.stored = encode_put(c);
     if (failed || c->dry_run)
         end(c);
     else if (change_plan_count(c->plan) == 0)
@@ -610,7 +631,7 @@ static void serve(struct change *c)
     for (size_t i = 0; i < c->result.warnings.n; i++)
         log_warn("change", "%s", c->result.warnings.v[i].text);
     if (is_put(c))
-        c->result.stored = model_encode(c->parts.v[0].resource, MODEL_TO_API);
+        c->result.stored = encode_put(c);
     change_locks_release(c->sink->locks, &c->locks);
     drop_request(c);
     host->when_served(host->user, c->result.revision, on_served, c);
@@ -780,6 +801,7 @@ void change_submit(struct change_sink *s, const struct change_request *request, 
     c->is_rollback = request->is_rollback;
     c->is_derived = request->is_derived;
     c->is_from_module = request->is_from_module;
+    c->hides_fields = request->hides_fields;
     c->has_share = !request->is_restore &&
                    (request->is_from_module || roles_everywhere(request->roles) != ROLES_ADMIN);
     c->last_change = request->last_change;

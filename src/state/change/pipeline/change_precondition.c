@@ -37,15 +37,17 @@ enum err_code change_precondition_set(const struct change_parts *p, const char *
 }
 
 /* Puts the current resource into the result. */
-static void show_before(const struct change_part *e, struct change_result *result)
+static void show_before(const struct change_part *e, bool hides_fields,
+                        struct change_result *result)
 {
     if (e->before == NULL)
         return;
-    result->stored = model_encode(e->before, MODEL_TO_API);
+    result->stored = model_encode(e->before, hides_fields ? MODEL_TO_LOG : MODEL_TO_API);
     result->revision = e->revision;
 }
 
-enum err_code change_precondition_items(const struct change_parts *p, struct change_result *result)
+enum err_code change_precondition_items(const struct change_parts *p, bool hides_fields,
+                                        struct change_result *result)
 {
     struct err *error = &result->error;
     for (size_t i = 0; i < p->n; i++) {
@@ -55,7 +57,7 @@ enum err_code change_precondition_items(const struct change_parts *p, struct cha
             (lone_delete && e->revision == 0)) /* reported as NOT_FOUND instead */
             continue;
         if (p->n == 1)
-            show_before(e, result);
+            show_before(e, hides_fields, result);
         if (e->revision == 0)
             return err_set(error, ERR_CHANGED, "%s: does not exist", e->label.p);
         if (e->expected == CHANGE_ABSENT)

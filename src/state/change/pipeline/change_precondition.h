@@ -5,8 +5,9 @@
 #include "state/change/validate/change_parts.h"
 
 /* Returns CHANGED unless every item has its expected revision. For a single item, result gets the
- * current resource. */
-enum err_code change_precondition_items(const struct change_parts *p, struct change_result *result)
+ * current resource; with hides_fields, with placeholders. */
+enum err_code change_precondition_items(const struct change_parts *p, bool hides_fields,
+                                        struct change_result *result)
     __attribute__((warn_unused_result));
 
 /* Returns CHANGED unless every deleted resource is still a member of the set, and revision, the

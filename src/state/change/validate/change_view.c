@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "config/model/modules/builtin_modules.h"
+#include "config/model/operations/hidden_fields.h"
 #include "config/model/policies/policies.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
@@ -54,8 +55,10 @@ static void read_before(struct change_view *v, struct change_part *e)
         log_warn("change", "cannot read the stored %s: %s", e->label.p, error.msg);
     if (e->inherits_policies)
         policies_inherit_omitted(e->resource, e->before);
-    if (e->command == CHANGE_PUT)
+    if (e->command == CHANGE_PUT) {
         model_inherit_omitted(e->resource, e->before);
+        hidden_fields_inherit(e->resource, e->before);
+    }
     if (e->before != NULL)
         e->same = e->command == CHANGE_PUT && model_equal(e->resource, e->before);
 }
