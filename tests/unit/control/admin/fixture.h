@@ -62,6 +62,12 @@ static inline void fixture_text(const json_t *json, char *out)
     buf_finish(&b);
 }
 
+uint64_t change_readable_format(const struct change_sink *s)
+{
+    (void)s;
+    return STORE_FORMAT;
+}
+
 const char *change_compiler(const struct change_sink *s)
 {
     (void)s;
