@@ -62,16 +62,19 @@ static bool is_public(struct str name)
            str_eq_nocase(name, STR("www-authenticate"));
 }
 
+/* The access log calls this for each letter of a parameter's name, so the first letter decides
+ * most calls. */
 static bool starts_with_hidden_part(struct str rest)
 {
-    if (str_starts_nocase(rest, STR("keyword")) ||
-        (str_starts_nocase(rest, STR("author")) && !str_starts_nocase(rest, STR("authori"))))
-        return false;
+    const char first = str_lower(rest.p[0]);
     for (size_t i = 0; i < ARRAY_LEN(hidden_parts); i++) {
-        if (str_starts_nocase(rest, hidden_parts[i]))
-            return true;
+        if (hidden_parts[i].p[0] == first && str_starts_nocase(rest, hidden_parts[i])) {
+            return !str_starts_nocase(rest, STR("keyword")) &&
+                   (!str_starts_nocase(rest, STR("author")) ||
+                    str_starts_nocase(rest, STR("authori")));
+        }
     }
-    return str_eq_nocase(rest, STR("sig"));
+    return first == 's' && str_eq_nocase(rest, STR("sig"));
 }
 
 bool credential_name_is_hidden(struct str name)
