@@ -1,7 +1,7 @@
 // make test-instructions: counts the worker's instructions per request with callgrind, and compares them with
 // bench/instructions.json. docs/internals/benchmarks.md describes it.
 //
-//     node bench/instructions.mjs [--record]
+//     [SITES=5000] node bench/instructions.mjs [--record]
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -110,6 +110,28 @@ async function plainAndModules() {
     }
 }
 
+// Each site and the routes without hosts guard /admin. The last site has no guard.
+async function guards() {
+    const upstream = await serve(http.createServer((_, response) => response.end(SMALL)));
+    const access = { allow: ['127.0.0.1'] };
+    const hosts = Array.from({ length: Number(process.env.SITES ?? 20) }, (_, i) => `s${i}.localhost`);
+    const gateway = await underCallgrind({
+        domains: [{ name: 'routes', patterns: ['routes.localhost'] }],
+        services: [{ name: 'up', urls: [`http://${upstream}`] }],
+        routes: [{ name: 'all', paths: ['/**'], service: 'up' }, { name: 'admin', paths: ['/admin/**'], service: 'up', policies: { access } }],
+        sites: { ...Object.fromEntries(hosts.map((host) => [`http://${host}`, { service: 'up', '/admin/**': { access } }])), 'http://open.localhost': { service: 'up' } },
+    }).start();
+    const options = { agent: new http.Agent({ keepAlive: true }), timeout: 120000 };
+    const requests = { guarded: [hosts[0], '/admin/x'], besideGuard: [hosts[0], '/shop'], openSite: ['open.localhost', '/shop'], guardedRoute: ['routes.localhost', '/admin/x'] };
+    const counts = {};
+    try {
+        for (const [name, [Host, path]] of Object.entries(requests)) counts[name] = await count(name, gateway, REQUESTS, () => gateway.proxy(path, { ...options, headers: { Host } }));
+        return counts;
+    } finally {
+        await gateway.stop();
+    }
+}
+
 async function production() {
     const { users, jwks } = await makeUsers(20);
     const keys = await serve(http.createServer((_, response) => response.end(jwks)));
@@ -134,7 +156,7 @@ function compare(measured, recorded) {
     return passed;
 }
 
-const measured = { ...(await plainAndModules()), ...(await production()) };
+const measured = { ...(await plainAndModules()), ...(await guards()), ...(await production()) };
 const recorded = JSON.parse(readFileSync(RECORDED, 'utf8'));
 if (process.argv[2] === '--record') {
     writeFileSync(RECORDED, `${JSON.stringify({ ...recorded, [PLATFORM]: measured }, null, 2)}\n`);

@@ -19,7 +19,6 @@ const route = (more) => ({ name: 'r', paths: ['/admin/**'], methods: ['*'], serv
 const catchAll = (more) => route({ name: 'all', paths: ['/**'], ...more });
 const own = (policies, more) => ({ routes: [route({ policies, ...more })] });
 const under = (policies, ...rest) => ({ policies, ...own(...rest) });
-const beside = (guarded, ...others) => ({ routes: [...others, route({ policies: { auth }, ...guarded })] });
 const domains = (...list) => (ns) => list.map((each, i) => ({ name: `d${i}`, patterns: [`d${i}.${ns}.test`], ...each }));
 const mtls = { clientCa: ca.cert };
 const remove = (name) => ({ request: { remove: [name] } });
@@ -28,10 +27,8 @@ const jwt = (issuer, more) => ({ auth: { jwt: { issuer, audience: 'a' }, ...more
 const llm = (more) => ({ models: { fast: [{ service: 's', secret: 'key', ...more }] } });
 const onLlm = (policies, more) => own(policies, { service: undefined, ...more });
 const cost = { name: 'q', unit: 'cost', limit: 5 };
-const when = { headers: { Version: '2' } };
 const backends = [{ service: 's', policies: { headers: remove('X-Key') } }];
 const service = (url, more) => ({ services: [{ name: 't', urls: [url], ...more }] });
-const webhook = { modules: [{ name: 'dgate:webhook', options: { format: 'github', secret: 'key' } }] };
 const exchange = (more) => ({
     upstreamModifier: { name: 'dgate:upstream-auth', options: { type: 'token_exchange', service: 's', tokenUrl: 'http://127.0.0.1:1', clientId: 'c', clientSecret: 'key', ...more } },
 });
@@ -44,59 +41,29 @@ const canary = (more) => ({ ...service('http://127.0.0.1:2'), ...own({ ...secret
 
 // By name: the configurations that have the gap, and those that have none.
 const GAPS = {
+    // Only a provider's route is stored like this. guards/cover.test.mjs has the rules.
+    path_guarded: [[second('/admin/upload', { tags: ['docker:Container/a', 'guard-source:docker'] })], [second('/admin/upload', { policies: office })]],
     path_bypass: [[
-        second('/admin/upload'),
-        second('/admin/upload', { policies: { auth } }),
-        second('/admin/**', { methods: ['PUT'] }),
-        second('/admin/**', { when: { query: { v: '2' }, cookies: { beta: { present: true } } } }),
-        second('/**', { hosts: ['*.test'] }),
-        second('~.*\\.php'),
-        second('~.*\\.php', {}, { respond: { status: 404 } }),
         second('/en/**', { stripPath: true }),
         second('~/v[0-9]+/(.*)', { policies: { rewrite: { path: '/{1}' } } }),
         second('/u/{id}', { policies: { rewrite: { path: '/admin/users/{id}' } } }),
         second('/b/**', { service: undefined, backends: [{ service: 's', policies: { rewrite: { prefix: '/' } } }] }),
         { ...service('http://localhost:1/admin'), ...second('/users', { service: 't' }) },
-        { policies: { auth }, ...second('/admin/upload', {}, { auth: { ...auth, groups: ['staff'] } }) },
-        { routes: [route(webhook), route({ name: 'second', paths: ['/admin/large'] })] },
     ], [
-        second('/admin/upload', { policies: office }),
-        second('/admin/health', { policies: { access: false } }),
-        second('/admin/health', { tags: ['public'] }),
-        second('/admin/health', {}, { respond: { status: 404 } }),
-        second('/admin/**', { methods: ['OPTIONS'] }, { auth }),
-        second('/admin/api', { policies: jwt('https://id.test') }, { auth }),
-        second('/{page}/edit'),
-        second('~(?!/admin/).*\\.php'),
+        second('/en/**', { stripPath: true, policies: office }),
+        second('/en/**', { stripPath: true, tags: ['public'] }),
+        second('~.*\\.php'),
         { ...service('http://127.0.0.1:2'), ...second('/en/**', { stripPath: true, service: 't' }) },
     ]],
     secret_shared: [[canary(), { policies: secret(), ...onLlm({ auth, llm: llm() }) }], [canary({ services: ['s'] }), onLlm({ auth, llm: llm(), ...secret() })]],
     transform_skipped: [[own({ respond: { json: { a: 1 } } }, transform('response')), { ...transform('response'), ...own({ respond: { json: { a: 1 } } }) }],
         [own({}, transform('response')), own({ respond: { json: { a: 1 } } }, transform('request'))]],
-    access_replaced: [[
-        under({ access: { deny: ['10.6.0.0/16'] } }, { access: { allow: ['10.0.0.0/8'] } }),
-        under({ access: { deny: ['10.6.0.0/16'] } }, { access: { deny: ['10.6.6.6'] } }),
-        under({ access: { allow: ['10.0.0.0/8'] } }, { access: { deny: ['10.6.6.6'] } }),
-        under({ access: { clientSubject: 'CN=a' } }, { access: { allow: ['10.0.0.0/8'] } }),
-    ], [
-        under({ access: { deny: ['10.6.0.0/16'] } }, { access: { allow: ['192.168.0.0/16'] } }),
-        under({ access: { deny: ['10.6.0.0/16'] } }, { access: { deny: ['10.0.0.0/8'] } }),
-        under({ access: { allow: ['10.0.0.0/8'] } }, { access: { allow: ['192.168.0.0/16'] } }),
-        under({ access: { deny: ['10.6.0.0/16'] } }, { access: false }),
-    ]],
-    groups_replaced: [[
-        under({ auth: { ...auth, groups: ['staff'] } }, { auth }),
-        second('/admin/keys', { policies: login('https://id.test', { sessionTtl: '1m' }) }, login('https://id.test', { emailDomains: ['example.com'] })),
-    ], [
-        under({ auth: { ...auth, groups: ['staff'] } }, { auth: { ...auth, groups: ['admins'] } }),
-        under({ auth: { ...auth, groups: ['staff'] } }, jwt('https://id.test')),
-    ]],
     identity_header_passed: [[
         second('/shop/**', {}, { auth, headers: { request: { set: { 'X-Role': 'admin' } } } }),
+        under({ auth: { forward: { url: 'http://127.0.0.1:1', responseHeaders: ['Authorization'] } } }, { auth: false }),
+    ], [
         second('/shop/**', {}, { auth: { ...auth, headers: { 'X-User': 'sub' } } }),
         under({ auth: { ...auth, headers: { 'X-User': 'sub' } } }, { auth: false }),
-        under({ auth: { forward: { url: 'http://127.0.0.1:1', responseHeaders: ['X-User'] } } }, { auth }),
-    ], [
         under({ auth: { ...auth, headers: { 'X-User': 'sub' } } }, {}),
         under({ auth: { ...auth, headers: { 'X-User': 'sub' } } }, { auth: false, headers: remove('x-user') }),
         under({ auth }, { auth: false }),
@@ -132,27 +99,8 @@ const GAPS = {
         own(login('https://id.test')),
         own(jwt('https://gitlab.com', { groups: ['shop'] })),
     ]],
-    mtls_bypass: [[{ domains: domains(mtls, {}), ...own({}) }, { domains: domains(mtls, { ...mtls, clientCert: 'optional' }), ...own({}) }], [
-        { domains: domains(mtls, mtls), ...own({}) },
-        { domains: domains(mtls, {}), ...own({ access: { clientSubject: '.*' } }) },
-        { domains: domains(mtls, {}), ...own({}, { hosts: ['*.test'] }) },
-        { domains: domains(mtls, {}), ...own({}, { tags: ['public'] }) },
-    ]],
     certificate_not_required: [[{ domains: domains({ ...mtls, clientCert: 'optional' }), ...own({ access: { clientIntermediates: 0 } }) }],
         [{ domains: domains(mtls), ...own({ access: { clientIntermediates: 0 } }) }]],
-    condition_bypass: [[beside({ when }, catchAll()), beside({ when }, route({ name: 'plain' }))], [
-        beside({ when }, catchAll(), route({ name: 'plain', policies: { auth } })),
-        beside({ when }, catchAll({ tags: ['public'] })),
-        beside({ when }),
-    ]],
-    method_bypass: [[beside({ methods: ['GET', 'POST'] }, catchAll()), beside({ methods: ['GET'], paths: ['/a/{id}/b'] }, catchAll({ paths: ['/a/*'] }))], [
-        beside({}, catchAll()),
-        beside({ methods: ['GET'] }, catchAll({ methods: ['GET'] })),
-        beside({ methods: ['POST'] }, catchAll()),
-        beside({ methods: ['GET'] }, route({ name: 'signup', methods: ['POST'] })),
-        beside({ methods: ['GET'] }, catchAll(), route({ name: 'writes', policies: { auth } })),
-        beside({ methods: ['GET'] }, catchAll({ paths: ['/adm/**'] })),
-    ]],
     quota_without_default: [[own({ auth, quota: { name: 'q', groups: { free: 10 } } })], [
         own({ auth, quota: { name: 'q', limit: 1, groups: { free: 10 } } }),
         own({ auth: { ...auth, groups: ['free'] }, quota: { name: 'q', groups: { free: 10 } } }),
@@ -190,7 +138,7 @@ async function apply({ policies, modules, tags, domains: of = domains({}), servi
 
 for (const [name, [open, safe]] of Object.entries(GAPS)) {
     test(name, async () => {
-        const tagged = (list) => list?.map((each) => ({ ...each, tags: [`accept:${name}`] }));
+        const tagged = (list) => list?.map((each) => ({ ...each, tags: [...each.tags ?? [], `accept:${name}`] }));
         const accepted = { ...open[0], routes: tagged(open[0].routes), services: tagged(open[0].services) };
         for (const [i, config] of [...open, ...safe, accepted].entries()) {
             const expected = i < open.length ? [name] : [];
@@ -201,38 +149,27 @@ for (const [name, [open, safe]] of Object.entries(GAPS)) {
 }
 
 test('a write warns about the stored resources that it affects, once', async () => {
-    const { ns: namespace } = await apply({ routes: [route({ policies: { access: { deny: ['10.1.1.1'] } } })] });
-    const denying = { name: namespace, policies: { access: { deny: ['10.2.2.2'] } } };
-    assert.match((await write('PUT', 'namespace', denying))[0], new RegExp(`^route ${namespace}/r: policies.access: .*10.2.2.2`));
-    assert.deepEqual(await put('namespace', denying), []);
-    assert.deepEqual(await put('domain', { name: 'secure', namespace, patterns: [`secure.${namespace}.test`], ...mtls }), ['mtls_bypass']);
-    assert.deepEqual(await put('route', catchAll({ namespace })), ['mtls_bypass']);
-    assert.deepEqual(namesIn(await write('DELETE', `domain/${namespace}/d0`)), []);
-    assert.deepEqual(await put('route', route({ name: 'b', namespace, paths: ['/b/c'], methods: ['GET'], policies: { auth } })), []);
-    assert.deepEqual(await doctor(namespace), ['access_replaced']);
-});
-
-test('a guarded route is compared with the stored routes', async () => {
-    const { ns: namespace } = await apply({ routes: [catchAll()] });
-    assert.deepEqual(await put('route', route({ namespace, methods: ['GET'], policies: { auth } })), ['method_bypass']);
-    assert.deepEqual(await put('route', route({ namespace, when, policies: { auth } })), ['condition_bypass']);
-    assert.deepEqual(await put('route', route({ name: 'rest', namespace, policies: { auth } })), []);
-    assert.deepEqual(await doctor(namespace), []);
+    const { ns: namespace } = await apply(own({ auth }));
+    const stricter = { name: namespace, policies: { auth: { ...auth, groups: ['staff'] } } };
+    assert.match((await write('PUT', 'namespace', stricter))[0], new RegExp(`^route ${namespace}/r: paths: .*auth.groups of the namespace`));
+    assert.deepEqual(await put('namespace', stricter), []);
+    assert.deepEqual(await put('route', route({ name: 'b', namespace, paths: ['/b/c'], methods: ['GET'] })), []);
+    assert.deepEqual(await doctor(namespace), ['path_guarded']);
 });
 
 test('a write finds its guard among many routes, whichever comes first', async () => {
     const many = Array.from({ length: 600 }, (_, i) => route({ name: `a${i}`, paths: [`/api/a${i}/**`], policies: office }));
     const { ns: namespace } = await apply({ routes: [...many, route({ name: 'open', paths: ['/api/z/upload'] })] });
-    assert.deepEqual(await put('route', route({ namespace, paths: ['/api/z/**'], policies: office })), ['path_bypass']);
-    assert.deepEqual(await put('route', route({ name: 'late', namespace, paths: ['/api/a599/upload'] })), ['path_bypass']);
-    assert.deepEqual(await doctor(namespace), ['path_bypass', 'path_bypass']);
+    assert.deepEqual(await put('route', route({ namespace, paths: ['/api/z/**'], policies: office })), ['path_guarded']);
+    assert.match((await gateway.admin('PUT', '/api/v1/route', route({ name: 'late', namespace, paths: ['/api/a599/upload'] }))).json.error, /access of route a599/);
+    assert.deepEqual(await doctor(namespace), ['path_guarded']);
 });
 
 test('a write finds a route that reaches the same resource, whichever comes first', async () => {
     const many = Array.from({ length: 40 }, (_, i) => route({ name: `a${i}`, paths: [`/a${i}`], service: 't' }));
     const guarded = route({ policies: office });
     const strips = route({ name: 'en', paths: ['/en/**'], stripPath: true });
-    const identifies = route({ hosts: ['*.a.test'], policies: { auth: { ...auth, headers: { 'X-User': 'sub' } } } });
+    const identifies = route({ hosts: ['*.a.test'], policies: { auth, headers: { request: { set: { 'X-Role': 'admin' } } } } });
     for (const [pair, expected, others = []] of [
         [[guarded, strips], ['path_bypass']],
         [[guarded, strips], [], [route({ name: 'a', paths: ['/en/admin/**'], policies: { respond: { status: 404 } } })]],
@@ -256,8 +193,8 @@ test("mTLS counts as a guard if it covers the route's hosts", async () => {
 });
 
 test('a write has ten gaps at most, and doctor has the rest', async () => {
-    const routes = Array.from({ length: 15 }, (_, i) => route({ name: `r${i}`, paths: [`/${i}`] }));
-    const { ns, gaps, warnings } = await apply({ domains: domains(mtls, {}), routes });
+    const routes = Array.from({ length: 15 }, (_, i) => route({ name: `r${i}`, paths: [`/${i}`], policies: login('https://accounts.google.com') }));
+    const { ns, gaps, warnings } = await apply({ routes });
     assert.deepEqual([gaps.length, (await doctor(ns)).length], [10, 15]);
     assert.match(warnings.at(-1), /more guard gaps/);
 });

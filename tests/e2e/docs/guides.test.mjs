@@ -165,7 +165,7 @@ async function followScenario(t, { name, markdown }, scenario) {
     const log = () => shell.jobs.map((job) => job.printed).join('');
     try {
         await followSteps(shell, steps);
-        assert.doesNotMatch(log(), /\(guard gap |guard_spelling/);
+        assert.doesNotMatch(log(), /\(guard gap /);
     } catch (error) {
         error.message += `\n--- log ---\n${log().slice(-2000)}`;
         throw error;

@@ -53,9 +53,9 @@ const BODIES = {
 // These decide nothing about who gets in, and give no response to a rejected request but an error.
 const NEITHER = ['quota', 'validate', 'rewrite', 'headers', 'cors', 'upstream_modifier', 'error_pages', 'mirror', 'compress'];
 
-// The responders that precede a guard.
+// The responders that precede an ordinary module.
 function exceptionsOf(guard, place, settings) {
-    if (guard === 'access' || place.startsWith('direct') || (settings.modules && place === 'namespace')) return [];
+    if (!settings.modules || place.startsWith('direct') || place === 'namespace') return [];
     return guard === 'program' ? ['static', 'respond', 'late', 'redirect', 'llm'] : ['respond', 'redirect'];
 }
 

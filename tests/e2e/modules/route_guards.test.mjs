@@ -253,8 +253,8 @@ test('warnings, the status and the chain know guards', async () => {
     await gateway.put('service', { name: 'own', urls: ['http://127.0.0.1:1'] });
     assert.equal(await warnings('staff', { guards: ['handler'], service: 'own' }), '');
     const inner = { paths: ['/staff/upload'], service: 'own' };
-    assert.match(await warnings('inner', inner), /without its guards handler.*accept:path_bypass/);
-    assert.equal(await warnings('inner', { ...inner, tags: ['accept:path_bypass'] }), '');
+    assert.match((await put('inner', inner)).json.error, /needs the guards handler of route staff.*guard:false/);
+    assert.equal(await warnings('inner', { ...inner, tags: ['guard:false'] }), '');
     assert.equal(await warnings('inner', { ...inner, guards: ['handler'] }), '');
 });
 
@@ -265,16 +265,16 @@ test('other spellings do not bypass a route with guards', async () => {
             assert.deepEqual([(await gateway.proxy('', { path })).status, explained === 'ambiguous_path'], [isRejected ? 400 : 200, isRejected], path);
         }
     };
-    const bypasses = ['/ADMIN/x', '/private/', '/Private/', '//Admin/x', '/ADMIN;a/x'];
+    const bypasses = ['/ADMIN/x', '/Private/', '//Admin/x', '/ADMIN;a/x'];
     const admin = { paths: ['/admin/**', '/private'], service: 'up' };
     await put('site', { paths: ['/**'], service: 'up' });
-    await put('health', { paths: ['/admin/health/**'], service: 'up', policies: { auth: false } });
-    for (const guard of [{ guards: ['modifier'] }, { guards: true, policies: { auth } }]) {
-        assert.doesNotMatch((await put('admin', { ...admin, ...guard })).text, /guard_spelling/);
+    await put('health', { paths: ['/admin/health/**'], service: 'up', policies: { auth: false }, tags: ['guard:false'] });
+    for (const guard of [{ guards: ['modifier'] }, { guards: true, policies: { auth } }, { guards: false, policies: { auth } }]) {
+        await put('admin', { ...admin, ...guard });
         await check(bypasses, true);
         await check(['/other', '/admin/health', '/ADMIN/health'], false);
     }
-    await put('admin', { ...admin, guards: false, policies: { auth } });
+    await put('admin', { ...admin, policies: {} });
     await put('tenant', { paths: ['/{tenant}/secret', '~/logs?/.*'], service: 'up', guards: ['modifier'] });
     await check(['/a/SECRET', '/LOGS/a'], true);
     await check(bypasses, false);

@@ -46,8 +46,8 @@ test('a guarded fallback is not served', (t) => withSite(t, { 'private/app.html'
 
 test('an open route in a guarded one serves its index and fallback', (t) => withSite(t, { 'index.html': 'home' }, async ({ route, guard, get }) => {
     await guard('site', '/**');
-    await route('home', '/');
-    await route('login', '/login/**', { fallback: '/index.html' });
+    await route('home', '/', {}, { access: false });
+    await route('login', '/login/**', { fallback: '/index.html' }, { access: false });
     assert.deepEqual([await get('/'), await get('/login/x')], ['home', 'home']);
 }));
 

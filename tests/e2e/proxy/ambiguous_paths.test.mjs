@@ -9,7 +9,7 @@ import { LISTENER_PORTS } from '../lib/listeners.mjs';
 
 const access = { allow: ['192.0.2.0/24'] };
 const closed = { policies: { access } };
-const LOOSE = { guard_letter_case: true, guard_trailing_slash: true };
+const open = { policies: { access: false } };
 
 /** Runs fn with routes given as {name: [path, fields]}. The upstream responds with its request target. */
 function withRoutes(proxy, routes, fn) {
@@ -34,15 +34,15 @@ async function assertPaths(gateway, { rejected = [], passed = [] }) {
 }
 
 test('each reading of a guarded path is rejected, and other paths pass', () => withRoutes({ allow_encoded_backslash: true }, {
-    site: ['/**'], admin: ['/admin/**', closed], help: ['/admin/help/**'], keys: ['/users/{id}/keys', closed], user: ['/users/{id}'],
+    site: ['/**'], admin: ['/admin/**', closed], help: ['/admin/help/**', open], keys: ['/users/{id}/keys', closed], user: ['/users/{id}'],
     cancel: ['/jobs/{id}:cancel', closed], report: ['~/reports/[0-9]+/raw', closed], s3: ['/s3/**', { rawPath: true }], secret: ['/s3/b/secret/**', closed],
 }, async (gateway) => {
     await assertPaths(gateway, {
         rejected: ['//admin/x', '///admin', '/admin%2Fx', '/%2Fadmin/x', '/admin%5Cx', '/%5Cadmin', '/admin;a=1/x', '/admin;', '/;/admin/x', '/admin%3Ba/x', '/;a%2Fb/admin',
             '/;a%2Fadmin', '//%2F;a/%5Cadmin;b%2Fx', '//host/admin/x', '/users/ada%2Fkeys', '/users//ada/keys', '/users/a%2Fb/keys;x', '/users/a%5Cb%2Fkeys', '/jobs/7%3Acancel',
-            '/reports//7/raw', '/s3/b//secret/k', '/s3/b/secret%2Fk'],
+            '/reports//7/raw', '/s3/b//secret/k', '/s3/b/secret%2Fk', '/ADMIN/x'],
         passed: ['/', '/pkg/@scope%2Fname', '/a//b', '/a;jsessionid=1', '/x/admin%2Fy', '/admins;x', '/users/CORP%5Cada', '/users/a%40b', '/admin/help/a%2Fb', '//admin/help/x',
-            '/s3/b//a;b%2Fc%3D', '/ADMIN/x', '/users/ada/keys/', '/a?next=//admin/x'],
+            '/s3/b//a;b%2Fc%3D', '/a?next=//admin/x'],
     });
     for (const path of ['/x/..%2Fadmin', '/x/..;/admin', '/x%2F..%2Fadmin', '/x/.%2e%3B/admin', '/x/..%5Cadmin'])
         assert.equal(outcome(await gateway.proxy('', { path })), 'invalid_path', path);
@@ -65,7 +65,7 @@ test('merged slashes do not hide a reading of a raw path', () => withRoutes({ me
 }));
 
 test('an open route in a guarded one keeps its encoded slashes, but a parameter cannot supply its suffix', () => withRoutes({}, {
-    all: ['/**', closed], pkg: ['/pkg/{name}'], styles: ['~.*\\.css'],
+    all: ['/**', closed], pkg: ['/pkg/{name}', open], styles: ['~.*\\.css', open],
 }, (gateway) => assertPaths(gateway, { rejected: ['/secret;.css', '/secret%3B.css'], passed: ['/pkg/@scope%2Fname', '/pkg/a;v=1', '/a//b.css', '/a;v=1/b.css'] })));
 
 test('the readings are those of the path that stripPath leaves', () => withRoutes({}, {
@@ -79,10 +79,9 @@ test('only a guard that the route of the request lacks counts', () => withRoutes
     await gateway.module('check', 'export function requestModifier() {}');
     await gateway.put('collection', { name: 'callers', visibility: 'private' });
     const compare = async (site, admin, isRejected) => {
-        for (const [name, path, more] of [['site', '/**', site], ['admin', '/admin/**', admin]]) {
-            await gateway.admin('DELETE', `/api/v1/route/${name}`);
-            await route(name, path, more);
-        }
+        for (const name of ['site', 'admin']) await gateway.admin('DELETE', `/api/v1/route/${name}`);
+        await route('site', '/**', site);
+        await route('admin', '/admin/**', { ...admin, tags: ['public'] });
         const found = [outcome(await gateway.proxy('', { path: '//admin/x' })), (await explain(gateway, '//admin/x')).result];
         assert.deepEqual(found.map((code) => code === 'ambiguous_path'), [isRejected, isRejected], JSON.stringify([site, admin]));
     };
@@ -150,26 +149,15 @@ const SPELLED = {
     site: ['/**'], admin: ['/admin/**', closed], camel: ['/api/{v}/userKeys', closed], file: ['/{name}.Bak', closed], report: ['~/Reports/[0-9]+/raw', closed],
     folder: ['/private/', closed], users: ['/users'], user: ['/users/*', closed], host: ['/Only', { ...closed, hosts: ['*.example'] }],
 };
-const findings = async (gateway) => (await gateway.admin('GET', '/api/v1/doctor')).json.data.filter((f) => f.check === 'guard_spelling');
 
-test('the options guard letter case and a trailing slash', () => withRoutes(LOOSE, SPELLED, async (gateway) => {
+test('letter case and a trailing slash are guarded by default', () => withRoutes({}, SPELLED, async (gateway) => {
     await assertPaths(gateway, {
-        rejected: ['/ADMIN', '/aDmin/x', '//Admin%2Fx', '/api/V1/userkeys', '/api/1/userKeys/', '/API/1/USERKEYS/;x', '/a.b.bak', '/reports/7/RAW', '/private', '/Private/', '/Users/7'],
-        passed: ['/Other/', '/ADMINS', '/users', '/api/1/userKeys/x', '/caf%C3%A9', '/only'],
+        rejected: ['/ADMIN', '/aDmin/x', '//Admin%2Fx', '/api/V1/userkeys', '/API/1/USERKEYS/;x', '/a.b.bak', '/reports/7/RAW', '/private', '/Private/', '/Users/7'],
+        passed: ['/Other/', '/ADMINS', '/users', '/caf%C3%A9', '/only'],
     });
     assert.equal(outcome(await gateway.proxy('/only', { headers: { Host: 'a.example' } })), 'ambiguous_path');
-    assert.deepEqual(await findings(gateway), []);
 }));
 
-test('doctor names the guards that a missing option leaves open', async () => {
-    const routes = { site: ['/**'], admin: ['/admin/**', closed], keys: ['/keys', closed], open: ['/open'] };
-    await withRoutes({}, routes, async (gateway, route) => {
-        assert.deepEqual((await findings(gateway)).map((f) => /\/\S+ .* site, .* letter case/.test(JSON.stringify(f)) && f.name), ['admin', 'keys']);
-        await route('site', '/**', closed);
-        assert.deepEqual(await findings(gateway), []);
-    });
-    await withRoutes({ guard_letter_case: true }, routes, async (gateway) => {
-        assert.deepEqual((await findings(gateway)).map((f) => /\/keys\/ .* trailing slash/.test(JSON.stringify(f))), [true]);
-        await assertPaths(gateway, { rejected: ['/Keys'], passed: ['/keys/'] });
-    });
-});
+test('without the two options, only guards cover those spellings', () => withRoutes({ guard_letter_case: false, guard_trailing_slash: false }, {
+    site: ['/**'], admin: ['/admin/', closed], limited: ['/limited', { rateLimit: 100 }], exact: ['/exact/', { ...closed, tags: ['accept:guard_spelling'] }],
+}, (gateway) => assertPaths(gateway, { rejected: ['/ADMIN/x', '/admin'], passed: ['/LIMITED', '/limited/', '/EXACT/x', '/exact'] })));

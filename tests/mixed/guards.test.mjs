@@ -1,0 +1,47 @@
+// Stored routes that the last release serves without the guards of their paths.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import test from 'node:test';
+import { Gateway, SERVER } from '../e2e/lib/gateway.mjs';
+import { install, LAST_RELEASE, startReleased, upgrade } from './released.mjs';
+
+const access = { allow: ['10.0.0.0/8'] };
+const ok = { respond: { text: 'ok', afterValidation: true } };
+const route = (name, path, policies, more) => ({ name, paths: [path], policies: { ...ok, ...policies }, ...more });
+const ROUTES = [
+    route('all', '/**'), route('upload', '/admin/upload'), route('php', '~/files/.*\\.php'), route('container', '/admin/app', {}, { tags: ['docker:Container/app'] }),
+    route('admin', '/admin/**', { access }), route('private', '/files/private/**', { access }), route('page', '/page', { access }), route('reads', '/items/**', { access }, { methods: ['GET'] }),
+    route('beta', '/beta/**', { access }, { when: { headers: { Version: '2' } } }), route('keys', '/keys', { access }, { hosts: ['127.0.0.1'] }),
+];
+const REQUESTS = ['GET /admin/upload', 'GET /files/private/a.php', 'GET /admin/app', 'GET /page/a', 'POST /items/1', 'GET /beta/a', 'GET /keys/a'];
+
+test('an upgrade is rejected until no route would get 403', async () => {
+    const node = await startReleased(LAST_RELEASE, (options) => new Gateway({ workers: 1 }, options).start());
+    const check = () => spawnSync(SERVER, ['--check', '-c', node.file], { cwd: node.dir, encoding: 'utf8' });
+    const assertServed = async () => {
+        for (const [method, path] of REQUESTS.map((text) => text.split(' '))) assert.equal((await node.proxy(path, { method })).status, 200, path);
+    };
+    try {
+        for (const each of ROUTES) await node.put('route', each);
+        await install(node.dir);
+        node.child.kill('SIGUSR2');
+        await node.logged('route default/upload: after the upgrade, GET /admin/upload gets 403');
+        await node.logged('--check ended with exit status');
+        await assertServed();
+
+        const { status, stderr } = check();
+        const lines = [...stderr.matchAll(/after the upgrade.* or (?:add the tag (\S+) to|set policies\.(\w+) to false on) route (\w+)/g)];
+        assert.deepEqual([status, lines.map((line) => line[3]).sort()], [1, ['beta', 'keys', 'page', 'php', 'reads', 'upload']], stderr);
+        for (const [, tag, policy, name] of lines) {
+            const stored = ROUTES.find((each) => each.name === name);
+            await node.put('route', tag ? { ...stored, tags: [tag] } : { ...stored, policies: { ...stored.policies, [policy]: false } });
+        }
+        await upgrade(node);
+        await assertServed();
+
+        await node.put('route', route('later', '/later', { access }));
+        assert.deepEqual([(await node.proxy('/later/a')).json.code, check().status], ['path_guarded', 0]);
+    } finally {
+        await node.remove();
+    }
+});
