@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { TIMEOUT_MS, settled, withServers } from '../e2e/lib/cluster.mjs';
-import { until, withUpstream } from '../e2e/lib/gateway.mjs';
+import { freePort, Gateway, until, withUpstream } from '../e2e/lib/gateway.mjs';
 import { Load } from '../e2e/lib/load.mjs';
 import { withLongRequests } from '../e2e/lib/transfers.mjs';
-import { LAST_RELEASE, beginUpgrade, startReleased, upgrade } from './released.mjs';
+import { LAST_RELEASE, beginUpgrade, install, startReleased, upgrade } from './released.mjs';
 
 const echo = (req, res) => res.end(`${req.headers['x-policy']} ${req.headers['x-module']}`);
 
@@ -67,3 +67,20 @@ test('requests in the workers of the last release outlast the time of tunnels', 
     await until('one worker is left', () => node.children('worker').length === 1, TIMEOUT_MS);
     assert.doesNotMatch(node.log, /ended with/);
 })));
+
+test('an upgrade is rejected while a listener takes a PROXY header from any peer', async () => {
+    const port = await freePort();
+    const node = await startReleased(LAST_RELEASE, (options) => new Gateway({ workers: 1, proxy: { listener_ports: [String(port)] } }, options).start());
+    const listener = { name: 'front', port, protocol: 'http', namespaces: ['default'], proxyProtocol: 'on' };
+    try {
+        await node.put('listener', listener);
+        await install(node.dir);
+        node.child.kill('SIGUSR2');
+        await node.logged('listener front would accept no PROXY header');
+        await node.logged('--check ended with exit status');
+        await node.put('listener', { ...listener, trustedProxies: ['127.0.0.1'] });
+        await upgrade(node);
+    } finally {
+        await node.remove();
+    }
+});

@@ -94,4 +94,10 @@ bool model_listener_hosts_overlap(const struct model_strings *a, const struct mo
 /* Returns true if host matches such a list. */
 bool model_listener_hosts_match(const struct model_strings *hosts, struct str host);
 
+/* Returns true if the listener's PROXY protocol works only with proxy.trusted_proxies. */
+static inline bool model_listener_needs_server_proxies(const struct model_listener *l)
+{
+    return l->proxy_protocol == MODEL_LISTENER_PROXY_ON && l->trusted_proxies.n == 0;
+}
+
 #endif

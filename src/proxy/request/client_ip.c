@@ -30,7 +30,7 @@ bool client_ip_expects_proxy_header(const struct proxy *p, uint16_t port, struct
                            : front->proxy_protocol == MODEL_LISTENER_PROXY_ON;
     const struct trusted_proxies *t =
         front != NULL && front->trusted.ranges.n > 0 ? &front->trusted : &p->trusted;
-    return is_on && (t->ranges.n == 0 || trusted_proxies_has(t, peer));
+    return is_on && trusted_proxies_has(t, peer);
 }
 
 /* Returns the port's own rules for headers, or else those of the configuration. */

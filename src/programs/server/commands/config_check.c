@@ -17,6 +17,7 @@
 #include "programs/server/control/compile_pool.h"
 #include "programs/server/control/compile_setup.h"
 #include "proxy/setup/change_setup.h"
+#include "state/change/gaps/closed_listeners.h"
 #include "state/change/gaps/closed_routes.h"
 #include "state/change/gaps/removed_guards.h"
 #include "state/commit/local_engine.h"
@@ -88,7 +89,8 @@ static void on_initialized(void *user, const struct err *e)
     /* UNTIL 0.4: a failed check also makes 0.3.0 reject a live upgrade. */
     if (r->ok && r->config->storage == CONFIG_STORAGE_FILE &&
         store_marker_is_of_last_release(r->config->storage_dir))
-        r->ok = closed_routes_check_upgrade(r->store);
+        r->ok = closed_routes_check_upgrade(r->store) && (r->config->proxy.trusted_proxies.n > 0 ||
+                                                          closed_listeners_check_upgrade(r->store));
     engine_close(r->engine, on_engine_closed, r);
 }
 

@@ -118,20 +118,14 @@ static void check_port(struct check *c, const struct change_part *part)
     buf_finish(&ranges);
 }
 
-static bool trusts_any_peer(const struct model_resource *r)
-{
-    return r != NULL && r->listener.proxy_protocol == MODEL_LISTENER_PROXY_ON &&
-           r->listener.trusted_proxies.n == 0;
-}
-
 static void check_proxy_protocol(struct check *c, const struct change_part *part)
 {
-    if (!trusts_any_peer(part->resource) || c->ports->has_trusted_proxies)
+    if (!model_listener_needs_server_proxies(&part->resource->listener) ||
+        c->ports->has_trusted_proxies)
         return;
-    const bool is_new =
-        change_part_is_new(part, CHANGE_FROM_STORE) && !trusts_any_peer(part->before);
-    change_check_problem(is_new ? c->problems : c->warnings, part->path, "proxyProtocol",
-                         "lets any peer choose its address: list your load balancers in "
+    change_check_problem(change_part_is_new(part, CHANGE_FROM_STORE) ? c->problems : c->warnings,
+                         part->path, "proxyProtocol",
+                         "has no proxy to take the header from: list your load balancers in "
                          "trustedProxies or proxy.trusted_proxies");
 }
 
