@@ -23,7 +23,6 @@ const SAMPLE_SITES = {
     'in an HTTPS site': { 'app.localhost': 'localhost:3000' },
     'in an HTTPS site with a public name': { 'example.com': 'localhost:3000' },
     'for a wildcard path with only a `folder`': { 'http://example.com': { '/docs/**': './docs' } },
-    'if a path of a site has policies or modules': { 'http://example.com': { upstream: 'localhost:3000', '/a/**': { access: '10.0.0.0/8' } } },
 };
 
 // For each boolean that a site turns on, the first sample that does so.
