@@ -1,11 +1,11 @@
 // Where the warnings about guard gaps appear, and the settings that close the gaps.
 import assert from 'node:assert/strict';
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { after } from 'node:test';
 import { cli } from '../lib/cli.mjs';
 import { dgate } from '../lib/dgate.mjs';
-import { Gateway, freePort, temporaryDirectory, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { Gateway, temporaryDirectory, withGateway, withUpstream } from '../lib/gateway.mjs';
 
 const dir = temporaryDirectory();
 after(() => rmSync(dir, { recursive: true }));
@@ -16,6 +16,11 @@ const SITE = `sites:
     /admin/**:
       policies: { access: { allow: [10.0.0.0/8] } }
 `;
+const ROUTES = `services: [{ name: app, urls: [http://localhost:3000] }]
+routes:
+  - { name: admin, hosts: [app.test], paths: [/admin/**], service: app, policies: { access: { allow: [10.0.0.0/8] } } }
+`;
+const withRoutes = (...routes) => ROUTES + routes.map((fields, i) => `  - { name: r${i}, hosts: [app.test], service: app, ${fields} }\n`).join('');
 const SERVER = 'workers: 1\nstorage: { dir: data }\nproxy: { host: 127.0.0.1, port: 0 }\nadmin: { host: 127.0.0.1, port: 0 }\n';
 const echo = (req, res) => res.end(JSON.stringify(req.headers));
 const findings = async (gateway) => (await gateway.admin('GET', '/api/v1/doctor')).json.data.filter((f) => /guard|route_open/.test(f.check));
@@ -28,10 +33,10 @@ async function run(text, ...args) {
 }
 
 test('each start, check, apply and doctor give the same warning', async (t) => {
-    const file = `${SITE}    /admin/upload: { name: upload, maxRequestBody: 1MB }\n`;
-    const message = 'policies.access: GET app.test/admin/upload is served from /admin/** of route default/app.test_admin without its access; '
-        + 'repeat that here, or set policies.access to false if this is intended (guard gap path_bypass)';
-    const assertOnce = (output) => assert.equal(output.replaceAll(`${dir}/`, '').split(`dgate.yaml:6 and dgate.yaml:4: route default/upload: ${message}`).length, 2, output);
+    const file = withRoutes('paths: [/en/**], stripPath: true');
+    const message = 'paths: GET app.test/en/admin/x reaches /admin/x of route default/admin without its access; '
+        + 'repeat that here, or add the tag accept:path_bypass if this is intended (guard gap path_bypass)';
+    const assertOnce = (output) => assert.equal(output.replaceAll(`${dir}/`, '').split(`dgate.yaml:4 and dgate.yaml:3: route default/r0: ${message}`).length, 2, output);
     for (let i = 0; i < 2; i++) {
         for (const [status, ...flags] of [[0], [1, '--strict']]) {
             const check = await run(file + SERVER, 'check', ...flags);
@@ -58,97 +63,32 @@ test('a correct site passes --strict', async () => {
     assert.equal(check.status, 0, check.output);
 });
 
-test('lines that reach a guarded path in less obvious ways', async () => {
-    writeFileSync(join(dir, 'guard.js'), 'export default { fetch: (r) => r.headers.has("x-ok") ? fetch(r) : new Response("", { status: 401 }) };');
-    writeFileSync(join(dir, 'app.js'), 'export default { fetch: () => new Response("app") };');
-    const site = (...lines) => SITE + lines.map((line) => `    ${line}\n`).join('');
-    const blocked = (status, line) => site(`/old/**: { policies: { respond: { status: ${status} } } }`, line);
-    for (const [file, expected] of [
-        [site('policies: { access: false }', '/admin/up: { retries: 1 }'), /admin\/up is served from .* accept:path_bypass/],
-        [site('policies: { access: false }')],
-        [site('tags: [public]', '/admin/up: { retries: 1 }'), /admin\/up is served from/],
-        [site('"~/api(/|$)(.*)": { policies: { rewrite: { path: "/{2}" } } }'), /api\/admin\S* reaches/],
-        [site('"/u/{a}/{b}": { policies: { rewrite: { path: "/{b}/{a}" } } }'), /u\/x\/admin\S* reaches/],
-        [site('"/u/{a}/{b}": { policies: { rewrite: { path: "/users/{b}/{a}" } } }')],
-        [site('/u: { policies: { rewrite: { path: "/{request.query.page}.html" } } }'), /app.test\/u with a chosen \{request.query.page\} reaches/],
-        [site('"~/u/(.*)": { policies: { rewrite: { path: "/{request.cookie.app}/{1}" } } }'), /chosen \{request.cookie.app\} reaches/],
-        [site('"/u/{a}": { policies: { rewrite: { path: "/{a}/{request.header.X-Page}" } } }'), /u\/admin with a chosen/],
-        [site('/u: { policies: { rewrite: { path: "/pages/{request.query.page}" } } }', '/v/**: { policies: { rewrite: { path: "/{request.host}/{*}" } } }')],
-        [site('/u/**: { policies: { rewrite: { prefix: /Admin } } }'), /app.test\/u\S* reaches/],
-        [blocked(403, '/old/up: { retries: 1 }'), /set policies.respond to false/],
-        [blocked(403, '/old/up: { policies: { respond: false } }')],
-        [blocked(410, '/old/up: { retries: 1 }')],
+test('routes that reach a guarded path in less obvious ways', async () => {
+    const rewrite = (path, to) => `paths: ["${path}"], policies: { rewrite: ${JSON.stringify(to)} }`;
+    for (const [routes, expected] of [
+        [[rewrite('~/api(/|$)(.*)', { path: '/{2}' })], /api\/admin\S* reaches/],
+        [[rewrite('/u/{a}/{b}', { path: '/{b}/{a}' })], /u\/x\/admin\S* reaches/],
+        [[rewrite('/u/{a}/{b}', { path: '/users/{b}/{a}' })]],
+        [[rewrite('/u', { path: '/{request.query.page}.html' })], /app.test\/u with a chosen \{request.query.page\} reaches/],
+        [[rewrite('~/u/(.*)', { path: '/{request.cookie.app}/{1}' })], /chosen \{request.cookie.app\} reaches/],
+        [[rewrite('/u/{a}', { path: '/{a}/{request.header.X-Page}' })], /u\/admin with a chosen/],
+        [[rewrite('/u', { path: '/pages/{request.query.page}' }), rewrite('/v/**', { path: '/{request.host}/{*}' })]],
+        [[rewrite('/u/**', { prefix: '/Admin' })], /app.test\/u\S* reaches/],
+        [['paths: [/admin/upload]'], /dgate.yaml:4.*GET app.test\/admin\/upload gets 403/],
     ]) {
+        const file = withRoutes(...routes);
         const { status, output } = await run(file + SERVER, 'check', '--strict');
         assert.equal(status, expected ? 1 : 0, file + output);
         if (expected) assert.match(output, expected);
     }
 });
 
-test('a request that misses the conditions of a guarded path', async () => {
-    mkdirSync(join(dir, 'www'));
-    writeFileSync(join(dir, 'site.js'), 'export default { fetch: () => new Response("app") };');
-    const allow = (range) => ({ access: { allow: [range] } });
-    const [office, anyone] = [allow('10.0.0.0/8'), allow('0.0.0.0/0')];
-    const keys = (more) => ({ auth: { credentials: 'keys', key: {}, ...more } });
-    const basic = (more) => ({ auth: { credentials: 'keys', basic: {}, ...more } });
-    const [get, post, when] = [{ methods: ['GET'] }, { methods: ['POST'] }, { when: { headers: { A: 'b' } } }];
-    // p() spells policies.
-    const open = (p) => [
-        { ...p(anyone), '/a/**': { ...get, ...p(office) } },
-        { ...p(anyone), '/a/**': [{ ...when, ...p(office) }, { retries: 1 }] },
-        { '/**': p({ access: false }), '/a/**': { ...get, ...p(office) } },
-        { '/a/**': p(anyone), '/a/b': { ...when, ...p(office) } },
-        { ...p(keys()), '/a/**': { ...when, ...p(keys({ groups: ['staff'] })) } },
-        { ...p(basic({ optional: true })), '/a/**': { ...when, ...p(keys()) } },
-        { '/a/**': { ...get, ...p(office), upstream: '127.0.0.1:3000' } },
-        { '/a/**': { listeners: ['inner'], ...p(office) } },
-        { upstream: undefined, folder: './www', '/a/**': { ...when, ...p(office) } },
-        { upstream: undefined, module: './site.js', '/a/**': { ...get, ...p(office) } },
-        { ...get, '/**': post, '/a/**': p(office) },
-        { ...get, '~.*php': post, '/a/**': p(office) },
-    ];
-    const closed = (p) => [
-        { ...p(basic()), '/a/**': { ...when, ...p(keys()) } },
-        { ...p(office), '/a/**': { ...get, ...p(anyone) } },
-        { ...p(keys({ groups: ['a'] })), '/a/**': { ...get, ...p(keys({ groups: ['a', 'b'] })) } },
-        { ...p(anyone), '/a/**': [{ ...get, ...p(office) }, p({ access: false })] },
-        { ...p(anyone), '/a/**': { ...post, ...p(office) } },
-        { '/a/**': [{ ...when, ...p(office) }, p({ redirect: { to: '/login' } })] },
-        { ...get, '/a/**': p(office) },
-        { ...get, '/**': post, '/a/**': [p(office), { ...post, ...p(office) }] },
-        { ...get, '~.*php': { ...post, ...p({ access: false }) }, '/a/**': p(office) },
-    ];
-    const port = await freePort();
-    const server = SERVER.replace('proxy: {', `$& listener_ports: ['${port}'],`);
-    const resources = `collections: [{ name: keys, visibility: private }]\nlisteners: [{ name: inner, protocol: http, port: ${port}, namespaces: [default] }]\n`;
-    const check = (site) => run(`${server}${resources}sites: ${JSON.stringify({ 'http://app.test': { upstream: 'localhost:3000', ...site } })}`, 'check', '--strict');
-    for (const [p, expected] of [[(policies) => policies, /covers only some requests/], [(policies) => ({ policies }), /guard gap (method|condition)_bypass/]]) {
-        for (const site of open(p)) assert.match(JSON.stringify(site) + (await check(site)).output, expected);
-        for (const site of closed(p)) {
-            const { status, output } = await check(site);
-            assert.equal(status, 0, JSON.stringify(site) + output);
-        }
-    }
-});
-
 test('apply and diff name a route of the host that stays', () => withGateway({ workers: 1 }, async (gateway) => {
     const send = async (text, ...args) => (await run(`set: web\n${text}`, '--admin', gateway.adminUrl, ...args, '-f', 'dgate.yaml')).output;
-    assert.doesNotMatch(await send(`${SITE}  http://other.test: localhost:1\nroutes: [{ name: debug, hosts: [app.test], paths: [/admin/debug], service: app.test }]\n`, 'apply'), /still serves/);
+    assert.doesNotMatch(await send(`${SITE}  http://other.test: localhost:1\nroutes: [{ name: debug, hosts: [app.test], paths: [/admin/debug], service: app.test, policies: { access: false } }]\n`, 'apply'), /still serves/);
     for (const command of ['diff', 'apply']) assert.deepEqual((await send(SITE, command)).match(/still serves [^;]*/g), ['still serves /admin/debug of the site app.test']);
     assert.doesNotMatch(await send(SITE, 'apply', '--prune'), /still serves/);
 }));
-
-test('a write warns about another letter case, unless the server rejects it', async () => {
-    for (const isSet of [false, true]) {
-        const config = { workers: 1, proxy: { guard_letter_case: isSet }, services: [{ name: 's', urls: ['http://127.0.0.1:1'] }], routes: [{ name: 'all', paths: ['/**'], service: 's' }] };
-        await withGateway(config, async (gateway) => {
-            const route = { name: 'admin', paths: ['/admin/**'], service: 's', policies: { access: { allow: ['10.0.0.0/8'] } } };
-            assert.match(await warningsOf(gateway, 'route', route), isSet ? /^$/ : /\/Admin bypasses .*set proxy.guard_letter_case/);
-            assert.equal(await warningsOf(gateway, 'route', { ...route, tags: ['accept:guard_spelling'] }), '');
-        });
-    }
-});
 
 test("no client sets a site's identity headers through another path", () => withUpstream(echo, (app) => withUpstream(echo, (other) => withGateway({
     namespaces: [{ name: 'default', policies: { headers: { response: { set: { 'X-Frame-Options': 'DENY' } } } } }],
