@@ -92,6 +92,7 @@ const FORMATS = {
     14: ['route/default/billing', { policies: { headers: { request: { secrets: [{ name: 'X-Token', secret: 'billing', services: ['stock'] }] } } } }],
     15: ['module/default/links', { workersMode: true, bindings: { OPEN: { value: false }, LINKS: { kv: 'links' } } }],
     16: ['route/default/wrapped', { modules: ['wrap'] }],
+    17: ['route/default/bucket', { policies: { upstreamModifier: { options: { allowParameters: ['response-content-disposition'] } } } }],
 };
 for (const format of Object.keys(FORMATS)) {
     test(`a store of format ${format} opens whole`, () => withHome(async (home) => {
@@ -111,6 +112,11 @@ for (const format of Object.keys(FORMATS)) {
                 assert.equal((await gateway.proxy('/sum')).text, '5');
             }
             if (format >= 16) assert.equal((await gateway.proxy('/wrapped')).text, '[fixed]');
+            if (format >= 17) {
+                assert.equal((await gateway.proxy('/account')).text, 'account-17');
+                const shown = await gateway.admin('GET', '/api/v1/route/default/account', undefined, { headers: { 'X-DGate-Session': 'none' } });
+                assert.equal(shown.json.data.policies.respond.text, '(hidden)');
+            }
             assert.deepEqual((await gateway.proxy('/count')).json, { visits: Number(format) });
         }, { dir: home });
     }));
