@@ -4,6 +4,8 @@ import type { Claim, Router } from "./routers";
 
 const SOURCE = "docker:Container/";
 const CLAIM = "From Docker labels: ";
+/** A label guards only its own router, and opens no path that a site or another route guards. */
+const GUARD_SOURCE = "guard-source:docker";
 const TAG_MAX = 100;
 
 /** For routes and domains. The names that sites generate have no @. */
@@ -17,7 +19,8 @@ export function sourceTag({ source }: Router): string {
 
 /** The redirect of an entry point has no container. */
 export function claimFields(router: Router): Fields {
-    return router.source === "" ? {} : { tags: [sourceTag(router)], description: CLAIM + JSON.stringify(router.claim) };
+    if (router.source === "") return { tags: [GUARD_SOURCE] };
+    return { tags: [sourceTag(router), GUARD_SOURCE], description: CLAIM + JSON.stringify(router.claim) };
 }
 
 function tagOf({ tags = [] }: Fields, prefix: string): string | undefined {

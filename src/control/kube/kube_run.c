@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "config/model/policies/restrictions.h"
 #include "control/kube/kube_json.h"
 #include "control/kube/kube_name.h"
 #include "control/kube/kube_tables.h"
@@ -223,6 +224,9 @@ const char *kube_run_add(struct kube_run *t, enum model_kind kind, json_t *resou
         kube_run_set_source(t, key);
     if (t->source_tag != NULL && kind != MODEL_DOCUMENT && kind != MODEL_NAMESPACE)
         json_put(resource, "tags", json_pack("[s]", t->source_tag));
+    if (kind == MODEL_ROUTE) /* a Policy or an annotation guards only the routes that it names */
+        json_push(json_ensure_array(resource, "tags"),
+                  json_string(RESTRICTIONS_SOURCE_TAG "kubernetes"));
     if (kind == MODEL_ROUTE || kind == MODEL_NAMESPACE)
         (void)json_ensure_object(resource, "policies");
     if ((str_eq(str_of(ns), STR("*")) || add_namespace(t, ns, &e) == ERR_OK) &&

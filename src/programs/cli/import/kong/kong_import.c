@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "config/model/policies/restrictions.h"
 #include "config/model/routes/route_match.h"
 #include "core/codec/json/json_access.h"
 #include "programs/cli/import/kong/kong_limits.h"
@@ -335,6 +336,8 @@ static void fill_namespace(struct import *m, const char *ns, const json_t *own,
         json_t *route = json_array_get(routes, i);
         if (hosts != NULL)
             json_put_shared(route, "hosts", hosts);
+        /* A plugin guards only its own route. */
+        json_put(route, "tags", json_pack("[s]", RESTRICTIONS_SOURCE_TAG "kong"));
         add(m, "routes", ns, json_incref(route));
     }
     add_dependencies(m, ns, &claims);

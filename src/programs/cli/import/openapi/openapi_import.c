@@ -4,6 +4,7 @@
  * less as the share of the converted paths suggests. */
 #include "programs/cli/import/openapi/openapi_import.h"
 
+#include "config/model/policies/restrictions.h"
 #include "core/base/utf8.h"
 #include "core/codec/json/json_access.h"
 #include "programs/cli/apply/plan_takeover.h"
@@ -248,6 +249,7 @@ json_t *openapi_import_convert(json_t *root, const char *path,
     pass.tag = tag_for(str_of(title));
     if (options->name != NULL)
         pass.name = options->name;
+    pass.source = json_sprintf(RESTRICTIONS_SOURCE_TAG "openapi:%s", pass.name);
     pass.file = openapi_file_create(root, path);
     (void)err_set(e, ERR_INVALID, "it has no paths");
     const struct openapi_node paths = openapi_file_resolve(
@@ -258,5 +260,6 @@ json_t *openapi_import_convert(json_t *root, const char *path,
         report_lossy_name(title, pass.name, report);
     openapi_file_destroy(pass.file);
     json_decref(pass.tag);
+    json_decref(pass.source);
     return all;
 }

@@ -30,6 +30,7 @@ struct openapi_pass {
     struct import_report report;
     const char *name; /* options->name, or derived from the title */
     json_t *tag;      /* of all resources, borrowed; see programs/cli/apply/plan_takeover.h */
+    json_t *source;   /* the tag of routes, borrowed: an operation guards no other of its API */
     bool is_3_0;
     bool keeps_descriptions; /* in schemas */
     size_t limit;            /* bytes of a route's schemas, of its example and of its texts */

@@ -89,6 +89,17 @@ static json_t *make_name(const struct openapi_operation *op, const char *key)
     return json_string(name);
 }
 
+/* A specification's tags only group its operations. On a route, these would change its guards. */
+static bool has_effect(struct str tag)
+{
+    const size_t colon = str_index(tag, ':', 0);
+    return str_eq(tag, STR("public")) ||
+           (colon < tag.len &&
+            openapi_operation_is_among(str_slice(tag, 0, colon),
+                                       "accept docker drop-header fallback-route from-site guard "
+                                       "guard-source identity-header kubernetes openapi"));
+}
+
 static void add_tags(struct openapi_operation *op)
 {
     const json_t *given = json_object_get(op->node.json, "tags");
@@ -102,14 +113,19 @@ static void add_tags(struct openapi_operation *op)
     for (size_t i = 0; i < json_array_size(given); i++, op->pass->work++) {
         json_t *tag = json_array_get(given, i);
         if (!model_name_valid(json_text_str(tag), MODEL_NAME_MAX) ||
-            json_array_size(tags) == FIELDS_LIST_MAX - 1) {
+            json_array_size(tags) == FIELDS_LIST_MAX - 2) {
             import_report_differs(&op->pass->report, op->where, "a tag is invalid and is left out");
+        } else if (has_effect(json_text_str(tag))) {
+            import_report_differs(&op->pass->report, op->where,
+                                  "the tag %s has a meaning in DGate, and is left out",
+                                  json_string_value(tag));
         } else if (json_object_get(seen, json_string_value(tag)) == NULL) {
             json_put_bool(seen, json_string_value(tag), true);
             json_push_shared(tags, tag);
         }
     }
     json_push_shared(tags, op->pass->tag);
+    json_push_shared(tags, op->pass->source);
     json_put(op->route, "tags", tags);
     json_decref(seen);
 }
@@ -250,9 +266,10 @@ static json_t *preflight_like(const struct openapi_pass *pass, const json_t *oth
     json_t *when = json_pack("{s:{s:{s:b},s:{s:b}}}", "headers", "Origin", "present", 1,
                              "Access-Control-Request-Method", "present", 1);
     (void)json_object_update(when, json_object_get(other, "when"));
-    return json_pack("{s:O,s:[s],s:o,s:O,s:[O],s:{}}", "paths", json_object_get(other, "paths"),
+    return json_pack("{s:O,s:[s],s:o,s:O,s:[O,O],s:{}}", "paths", json_object_get(other, "paths"),
                      "methods", "OPTIONS", "when", when, "service",
-                     json_object_get(other, "service"), "tags", pass->tag, "policies");
+                     json_object_get(other, "service"), "tags", pass->tag, pass->source,
+                     "policies");
 }
 
 /* Specifications rarely list OPTIONS, so no operation matches CORS preflights. Returns a new route

@@ -9,7 +9,7 @@ static void test_matches(void **state)
           "[{backendRefs: [{name: a, port: 80}]}]}}\n",
           "route shop/http:r:0:0: {paths: [\"/**\"], methods: [\"*\"], service: \"a:80\", "
           "preserveHost: true, listeners: [\"gateway:shop:main:http\"], tags: "
-          "[\"kubernetes:HTTPRoute/shop/r\"]}\n"
+          "[\"kubernetes:HTTPRoute/shop/r\", \"guard-source:kubernetes\"]}\n"
           "service shop/a:80: {discover: {kubernetes: \"shop/a:web\"}}\n"
           "HTTPRoute shop/r: {parents: [{conditions: {Accepted: \"True\", ResolvedRefs: "
           "\"True\", PartiallyInvalid: null}}]}\n"
