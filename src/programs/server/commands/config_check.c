@@ -13,6 +13,7 @@
 #include "process/launch.h"
 #include "process/server_keys.h"
 #include "process/storage_dir.h"
+#include "programs/server/commands/silent_guards.h"
 #include "programs/server/commands/start_check.h"
 #include "programs/server/control/compile_pool.h"
 #include "programs/server/control/compile_setup.h"
@@ -86,11 +87,6 @@ static void on_initialized(void *user, const struct err *e)
         removed_guards_log(r->store, r->before, r->found.removed);
         init_gaps_log(r->store, r->config);
     }
-    /* UNTIL 0.4: a failed check also makes 0.3.0 reject a live upgrade. */
-    if (r->ok && r->config->storage == CONFIG_STORAGE_FILE &&
-        store_marker_is_of_last_release(r->config->storage_dir))
-        r->ok = closed_routes_check_upgrade(r->store) && (r->config->proxy.trusted_proxies.n > 0 ||
-                                                          closed_listeners_check_upgrade(r->store));
     engine_close(r->engine, on_engine_closed, r);
 }
 
@@ -150,6 +146,19 @@ static enum err_code open_all(struct dry_run *r, struct err *e)
     return local_engine_create(r->loop, r->store, &options, &r->engine, e);
 }
 
+/* UNTIL 0.4: a failed check also makes 0.3.0 reject a live upgrade. */
+static bool check_upgrade(struct dry_run *r)
+{
+    if (r->config->storage != CONFIG_STORAGE_FILE ||
+        !store_marker_is_of_last_release(r->config->storage_dir))
+        return true;
+    const bool has_none_closed = closed_routes_check_upgrade(r->store);
+    const bool has_open_listeners =
+        r->config->proxy.trusted_proxies.n > 0 || closed_listeners_check_upgrade(r->store);
+    return silent_guards_check(r->loop, r->store, r->pools.compilers) && has_none_closed &&
+           has_open_listeners;
+}
+
 static void apply_resources(struct dry_run *r)
 {
     const struct config *c = r->config;
@@ -169,6 +178,7 @@ static void apply_resources(struct dry_run *r)
     r->found.removed = json_object();
     init_resources_run(&request, on_initialized, r);
     loop_run(r->loop);
+    r->ok = r->ok && check_upgrade(r);
     json_decref(r->before);
     json_decref(r->found.removed);
     compile_setup_finish(&r->pools);
