@@ -55,18 +55,18 @@ test('OpenAPI import', async (t) => {
         const text = 'Costs ${PRICE} or $${PRICE}';
         const id = { name: 'pet id', in: 'path', description: text, schema: { type: 'integer' } };
         const paths = {
-            '/pets/{pet id}': { parameters: [id], get: { operationId: 'pets/get', summary: text, tags: ['pets'], deprecated: true, callbacks: {}, 'x-own': 1 } },
+            '/pets/{pet id}': { parameters: [id], get: { operationId: 'pets/get', summary: text, tags: ['pets', 'public', 'accept:path_bypass'], deprecated: true, callbacks: {}, 'x-own': 1 } },
             '/pets?beta=true': { get: { operationId: 'pets/get', servers: [{ url: `${url}/beta` }] } },
             '/files/*/:raw': { get: {} },
         };
         const servers = [{ url: `${url}/{v}/`, variables: { v: { default: 'v1' } } }, { url: 'http://127.0.0.1:1' }];
         const report = await deploy(spec(paths, { servers }), '');
-        for (const word of ['callbacks', 'x-own', 'only the first']) assert.ok(report.includes(word), report);
+        for (const word of ['callbacks', 'x-own', 'only the first', 'the tag public']) assert.ok(report.includes(word), report);
         assert.equal((await send('GET /pets/7')).text, '/v1/pets/7');
         assert.equal((await send('GET /pets?beta=true')).text, '/beta/pets?beta=true');
         await expect([[400, 'GET /pets/x'], [404, 'GET /pets'], [405, 'PUT /pets/7'], [200, 'GET /files/*/:raw'], [200, 'GET /files/a/:raw'], [404, 'GET /files/*/b']]);
         const route = (await gateway.admin('GET', '/api/v1/route/pet-shop-pets-get')).json.data;
-        assert.deepEqual([route.summary, route.parameters[0].description, route.tags], [text, text, ['deprecated', 'pets', 'openapi:Pet Shop']]);
+        assert.deepEqual([route.summary, route.parameters[0].description, route.tags], [text, text, ['deprecated', 'pets', 'openapi:Pet Shop', 'guard-source:openapi:pet-shop']]);
 
         const relative = spec({ '/a': { get: {} } }, { servers: [{ url: '/v3' }] });
         assert.match(await deploy(relative, '', 1), /--url/);
@@ -191,11 +191,11 @@ test('OpenAPI import', async (t) => {
         await expect([[503, 'GET /a']]);
     });
 
-    await t.test('a respond policy without afterValidation still precedes authentication', async () => {
+    await t.test('a respond policy without afterValidation waits for authentication too', async () => {
         await gateway.put('collection', { name: 'keys', visibility: 'private' });
         const route = (policies) => ({ name: 'early', paths: ['/early/x'], methods: ['GET'], policies });
         await gateway.put('route', route({ auth: { credentials: 'keys', key: {} }, respond: { status: 418 } }));
-        await expect([[418, 'GET /early/x']]);
+        await expect([[401, 'GET /early/x']]);
         for (const [policies, error] of [
             [{ respond: { contentType: 'a/b' } }, invalid('policies.respond.contentType', 'invalid_value')],
             [{ validate: { query: {}, otherTypes: ['a/b'] } }, invalid('policies.validate.otherTypes', 'invalid_value')],

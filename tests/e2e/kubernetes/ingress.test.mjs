@@ -114,7 +114,7 @@ test('rewrites and redirects', async () => {
         ingress('shop/group', 'r.test', { '/g(/.*)?': 'a' }, { 'rewrite-target': '$1' }),
         ingress('shop/query', 'r.test', { '/q/(\\d+)': 'a' }, { 'rewrite-target': '/item?id=$1' }),
         ingress('shop/no-query', 'r.test', { '/n': 'a' }, { 'rewrite-target': '/m?' }),
-        ingress('shop/moved', 'r.test', { '/old': 'none' }, { 'permanent-redirect': 'https://new.test$request_uri', 'permanent-redirect-code': '308' }),
+        ingress('shop/moved', 'r.test', { '/old': 'none' }, { 'permanent-redirect': 'https://new.test$request_uri', 'permanent-redirect-code': '308', 'auth-url': 'http://127.0.0.1:1/' }),
         ingress('shop/below', 'r.test', { '/doc': 'none' }, { 'permanent-redirect': 'https://new.test/v1$request_uri' }),
         ingress('shop/away', 'r.test', { '/away': 'none' }, { 'temporal-redirect': 'https://new.test/', 'app-root': '/app' }));
     await check(

@@ -62,12 +62,8 @@ const UNTRANSLATED = [
     ...[
         [{ name: 'basic-auth' }, 'several authentication methods'],
         [plugin('acl', { allow: ['a'], deny: ['b'] }), 'only allow can be translated'],
-        [plugin('request-termination', { status_code: 200, message: 'secret' }), 'respond runs before auth'],
-        [plugin('redirect', { location: 'https://secret.example/' }), 'redirect runs before auth'],
         [plugin('key-auth', { anonymous: 'ada' }), 'it is set twice'],
     ].map(([one, text]) => [{ plugins: [KEY_AUTH, one] }, text]),
-    [{ plugins: [{ name: 'jwt' }, plugin('request-termination', { status_code: 200 })] }, 'plugin jwt'],
-    [{ plugins: [{ name: 'jwt' }, plugin('redirect', { location: 'https://secret.example/' })] }, 'plugin jwt'],
 ];
 
 test('an unknown or untranslatable field closes its route, and no other', () => withKong(async (kong) => {
@@ -79,6 +75,18 @@ test('an unknown or untranslatable field closes its route, and no other', () => 
         assert.equal((await kong.send(`/c${i}/x`, { headers: { apikey: 'ada' } })).status, 503, text);
     }
     assert.equal((await kong.send('/other')).status, 200);
+}));
+
+test('a plugin guards only its route, also before a fixed response', () => withKong(async (kong) => {
+    const routes = [
+        { paths: ['/a'], plugins: [KEY_AUTH] },
+        { paths: ['/a/open'] },
+        { paths: ['/fixed'], plugins: [KEY_AUTH, plugin('request-termination', { status_code: 200, message: 'secret' })] },
+        { paths: ['/moved'], plugins: [KEY_AUTH, plugin('redirect', { location: 'https://secret.example/' })] },
+    ];
+    assert.equal((await kong.load({ consumers: [withKey('ada')], services: [{ name: 's', url: kong.upstream, routes }] })).status, 0);
+    const statuses = (headers) => Promise.all(routes.map(async ({ paths }) => (await kong.send(`${paths[0]}/x`, { headers })).status));
+    assert.deepEqual([await statuses({}), await statuses({ apikey: 'ada' })], [[401, 200, 401, 401], [200, 200, 200, 301]]);
 }));
 
 test('the requests of a route that cannot be read do not fall through', () => withKong(async (kong) => {
@@ -98,8 +106,8 @@ test('the requests of a route that cannot be read do not fall through', () => wi
         [{ plugin: [KEY_AUTH] }, 503],
     ];
     for (const [file, other] of cases) {
-        const { status } = await kong.load({ ...file, services: [{ name: 'a', url: kong.upstream, routes: [{ paths: ['/'] }] }, ...file.services ?? []] });
-        const send = async (path) => (await kong.send(path, { headers: { host: 'a.example' } })).status;
+        const { status } = await kong.load({ ...file, consumers: [withKey('ada')], services: [{ name: 'a', url: kong.upstream, routes: [{ paths: ['/'] }] }, ...file.services ?? []] });
+        const send = async (path) => (await kong.send(path, { headers: { host: 'a.example', apikey: 'ada' } })).status;
         assert.deepEqual([status, await send('/admin/x'), await send('/other')], [1, 503, other], JSON.stringify(file));
     }
 }));
@@ -185,14 +193,14 @@ test("a dump with Kong's defaults is translated", () => withKong(async (kong) =>
             plugin('http-log', { http_endpoint: 'http://127.0.0.1:1' }, common),
             plugin('ip-restriction', { allow: ['192.0.2.1'] }, { protocols: ['tcp'] }),
         ],
-        consumers: [withKey('ada', { plugins: [plugin('rate-limiting', { hour: 2, day: 48, minute: null, policy: 'local', fault_tolerant: true, redis: { port: 6379 } })] })],
+        consumers: [withKey('ada', { plugins: [plugin('rate-limiting', { hour: 3, day: 72, minute: null, policy: 'local', fault_tolerant: true, redis: { port: 6379 } })] })],
     });
     assert.equal(status, 0, stderr);
     const send = (path) => kong.send(path, { headers: { apikey: 'ada' } });
     const response = await send('/users/7');
     assert.deepEqual([response.headers['x-url'], response.json.host], ['/users/7', 'inner.example']);
-    assert.deepEqual([(await send('/users/7')).status, (await send('/users/7')).status], [200, 429]);
     assert.equal((await send('/text')).json.message, '${PATH} $${PATH}');
+    assert.deepEqual([(await send('/users/7')).status, (await send('/users/7')).status], [200, 429]);
 }));
 
 test('paths keep their guard in other spellings, and their captures', () => withKong(async (kong) => {

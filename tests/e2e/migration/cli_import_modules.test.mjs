@@ -127,7 +127,7 @@ test('an option that no module covers closes its route', () => withImport(async 
     assert.equal(status, 1);
     for (const [i, [, message]] of cases.entries()) {
         assert.ok(stderr.split('\n').some((line) => line.startsWith(`route c${i}:`) && line.includes(message)), `c${i}: ${message} is not in\n${stderr}`);
-        assert.equal(await statusOf(`/c${i}/`), 503, message);
+        assert.equal(await statusOf(`/c${i}/`), message.startsWith('JWTs') ? 401 : 503, message);
     }
 
     const blocked = await load({ api: [introspection(url)] }, { consumers: [{ username: 'ada', plugins: [plugin('request-termination', { status_code: 403 })] }] });

@@ -103,6 +103,7 @@ test('a fixed response counts for limits, and preflights and the HTTPS redirect 
     assert.deepEqual([...await statuses(path), ...await statuses(path)], [401, 200, 429, 429]);
     assert.equal((await gateway.proxy(path, { method: 'OPTIONS', headers: { Origin: 'https://a.test', 'Access-Control-Request-Method': 'GET' } })).status, 204);
     assert.deepEqual(await statuses(await route({ ...fields, redirectHttps: true })), [307, 307]);
+    assert.deepEqual(await statuses(await route({ service: 'up', policies: { auth, redirect: { scheme: 'https', status: 308 } } })), [308, 308]);
 });
 
 test('a held response survives a change of its route, and its guard sees no forged identity', async () => {

@@ -264,6 +264,11 @@ static void imply(json_t *tree, struct config *c, struct report *r)
     }
     c->storage = CONFIG_STORAGE_MEMORY;
     c->limits.history_bytes = 0;
+    /* Ingress and the Gateway API tell such paths apart. */
+    if (keys_value_at(tree, "proxy.guard_letter_case") == NULL)
+        c->proxy.guard_letter_case = false;
+    if (keys_value_at(tree, "proxy.guard_trailing_slash") == NULL)
+        c->proxy.guard_trailing_slash = false;
 }
 
 /* Each replica would order its own certificates, and fail the challenges of the others. */

@@ -195,6 +195,16 @@ static bool redirects_to_https(const struct ingress *in, const struct draft *d)
                           (d->host.has_tls || d->host.passthrough != NULL)));
 }
 
+/* nginx redirects before it authenticates. A request that is at the target already would go on. */
+static void drop_auth_of_redirect(json_t *policies, const char *host)
+{
+    const char *other = json_path_text(policies, "redirect.host");
+    const bool leaves_host = other != NULL && other[0] != '\0' && host[0] != '\0' &&
+                             host[0] != '*' && !str_eq_nocase(str_of(other), str_of(host));
+    if (leaves_host || json_path_get(policies, "redirect.to") != NULL)
+        (void)json_object_del(policies, "auth");
+}
+
 /* branch is the "if" of the snippet for the requests that meet it, or else NULL. */
 static struct draft draft_of(const struct ingress *in, const struct ingress_path *p,
                              const char *challenge, const json_t *branch)
@@ -219,6 +229,7 @@ static struct draft draft_of(const struct ingress *in, const struct ingress_path
     else if (d.host.mtls != NULL)
         ingress_guards_add_mtls(d.host.mtls, policies);
     d.only_redirects = json_object_get(policies, "redirect") != NULL;
+    drop_auth_of_redirect(policies, p->host);
     if (!ingress_challenge_is_solver(in->t, p))
         ingress_extensions_apply(in->extensions, d.fields);
     policies = json_object_get(d.fields, "policies");

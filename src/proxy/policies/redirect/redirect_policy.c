@@ -171,6 +171,8 @@ static enum proxy_action redirect(struct proxy_request *r, const void *config)
     if (!make_location(r, is_absolute ? &to : NULL, target, query, &location) ||
         !http_head_add(&own, &r->down->arena, STR("Location"), location))
         return proxy_error_out_of_memory(r);
+    if (!from.secure && to.secure && c->target.n == 0 && c->prefix.len == 0)
+        return early_response_send_upgrade(r, c->status, &own);
     return early_response_send(r, c->status, &own, (struct str){0});
 }
 

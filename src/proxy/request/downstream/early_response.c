@@ -38,6 +38,13 @@ enum proxy_action early_response_send(struct proxy_request *r, uint16_t status,
     return proxy_request_jump(r, PROXY_HOLD_RESPONSE);
 }
 
+enum proxy_action early_response_send_upgrade(struct proxy_request *r, uint16_t status,
+                                              const struct http_headers *headers)
+{
+    return r->route->holds_responses ? send_now(r, status, headers, (struct str){0})
+                                     : early_response_send(r, status, headers, (struct str){0});
+}
+
 enum proxy_action early_response_hold(struct proxy_request *r)
 {
     r->held->policy = r->deciding_policy; /* a failure from here on is not that policy's */

@@ -11,6 +11,11 @@
 enum proxy_action early_response_send(struct proxy_request *r, uint16_t status,
                                       const struct http_headers *headers, struct str body);
 
+/* The same for a redirect to HTTPS. It waits for no login, or clients would send their credentials
+ * over plain HTTP. */
+enum proxy_action early_response_send_upgrade(struct proxy_request *r, uint16_t status,
+                                              const struct http_headers *headers);
+
 /* Step HOLD_RESPONSE: jumps to the first step that a held response waits for. */
 enum proxy_action early_response_hold(struct proxy_request *r);
 

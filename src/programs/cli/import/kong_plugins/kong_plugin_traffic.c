@@ -385,8 +385,6 @@ void kong_plugin_traffic_respond(struct kong_target *t, const json_t *config, co
         return;
     }
     const json_int_t status = kong_json_number(config, "status_code", 503);
-    if (t->has_auth && status < 400)
-        kong_target_close(t, where, "respond runs before auth, so it would serve every client");
     json_put_int(respond, "status", status);
     json_t *json = body != NULL && (type == NULL || strstr(type, "json") != NULL)
                        ? json_text_parse(str_of(body), NULL)
@@ -408,10 +406,8 @@ void kong_plugin_traffic_redirect(struct kong_target *t, const json_t *config, c
                           "keep_incoming_path: use {*} for the path in policies.redirect.to");
         return;
     }
-    if (t->has_auth || has_variable(str_of(to))) {
-        kong_target_close(t, where, "%s",
-                          t->has_auth ? "redirect runs before auth, so it would serve every client"
-                                      : "location contains {NAME}, which would be a variable");
+    if (has_variable(str_of(to))) {
+        kong_target_close(t, where, "location contains {NAME}, which would be a variable");
         return;
     }
     json_put(
