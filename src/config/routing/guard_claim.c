@@ -68,6 +68,12 @@ static bool is_translated(const struct model_route *route)
     return tag_after(&route->tags, RESTRICTIONS_SOURCE_TAG) != NULL;
 }
 
+bool guard_claim_tells_slash_apart(const struct model_route *own, const struct model_route *guarded)
+{
+    return is_translated(own) && is_left_to_source(own, &guarded->tags) &&
+           restrictions_accepts(&guarded->tags, "guard_spelling");
+}
+
 /* Returns the route's own respond section if that has the status 403 or 404, or NULL. */
 static const json_t *denial_of(const struct model_route *route)
 {

@@ -55,6 +55,10 @@ bool guard_claim_follows_domains(const struct model_route *route);
 /* Returns true if the Docker provider or the Kubernetes controller writes the route. */
 bool guard_claim_is_provided(const struct model_route *route);
 
+/* Returns true if the translator of both routes tells a path from that with a trailing slash. */
+bool guard_claim_tells_slash_apart(const struct model_route *own,
+                                   const struct model_route *guarded);
+
 /* A line that accepts a lack. */
 struct guard_claim_fix {
     bool is_for_guarded; /* otherwise for the route that lacks the guard */

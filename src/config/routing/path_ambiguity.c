@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "config/model/policies/restrictions.h"
+#include "config/routing/guard_claim.h"
 #include "config/routing/guard_cover.h"
 #include "config/routing/path_pattern.h"
 #include "config/routing/path_readings.h"
@@ -86,6 +87,20 @@ static enum router_result try_covers(const struct search *s, const struct router
     return result;
 }
 
+/* Returns true if the current reading does not count for that route. */
+static bool is_spared(const struct search *s, void *target)
+{
+    const struct guard_cover *cover = s->a->cover;
+    if (cover == NULL)
+        return false;
+    const struct model_route *other = cover->settings_of(target).route;
+    if (s->only_guards) /* on Kubernetes, only the settings add readings */
+        return !restrictions_guard_spellings(other) ||
+               (other->guards == NULL && guard_claim_is_provided(other));
+    return (s->steps & PATH_READINGS_TRAILING_SLASH) != 0 &&
+           guard_claim_tells_slash_apart(cover->own.route, other);
+}
+
 static enum router_result try_path(void *user, struct str path)
 {
     const struct search *s = user;
@@ -96,8 +111,7 @@ static enum router_result try_path(void *user, struct str path)
     const enum router_result result = router_select(a->router, &request, &m);
     if (result == ROUTER_TOO_COMPLEX)
         return result;
-    if (result != ROUTER_FOUND || m.target == a->target ||
-        (s->only_guards && !restrictions_guard_spellings(a->cover->settings_of(m.target).route)) ||
+    if (result != ROUTER_FOUND || m.target == a->target || is_spared(s, m.target) ||
         is_covered(a, path, &m) || is_exception_to(s, m.pattern))
         return try_covers(s, &request, result == ROUTER_FOUND ? &m : NULL);
     a->bypassed = m.target;

@@ -209,16 +209,6 @@ static enum err_code add_namespace(struct kube_run *t, const char *ns, struct er
     return ERR_OK;
 }
 
-/* A Policy or an annotation guards only the requests that its own rule matches. */
-static void limit_guards(json_t *route)
-{
-    json_t *tags = json_ensure_array(route, "tags");
-    json_push(tags, json_string(RESTRICTIONS_SOURCE_TAG "kubernetes"));
-    if (json_is_object(json_path_get(route, "policies.access")) ||
-        json_is_object(json_path_get(route, "policies.auth")))
-        json_push(tags, json_string("accept:guard_spelling"));
-}
-
 const char *kube_run_add(struct kube_run *t, enum model_kind kind, json_t *resource)
 {
     struct err e = {0};
@@ -234,8 +224,9 @@ const char *kube_run_add(struct kube_run *t, enum model_kind kind, json_t *resou
         kube_run_set_source(t, key);
     if (t->source_tag != NULL && kind != MODEL_DOCUMENT && kind != MODEL_NAMESPACE)
         json_put(resource, "tags", json_pack("[s]", t->source_tag));
-    if (kind == MODEL_ROUTE)
-        limit_guards(resource);
+    if (kind == MODEL_ROUTE) /* a Policy or an annotation guards only the routes that it names */
+        json_push(json_ensure_array(resource, "tags"),
+                  json_string(RESTRICTIONS_SOURCE_TAG "kubernetes"));
     if (kind == MODEL_ROUTE || kind == MODEL_NAMESPACE)
         (void)json_ensure_object(resource, "policies");
     if ((str_eq(str_of(ns), STR("*")) || add_namespace(t, ns, &e) == ERR_OK) &&

@@ -127,7 +127,7 @@ plugins:
         routes: [{
             name: 'r', paths: ['/a/*', '/u/{p2:[0-9]+}/**', '/b/**'], methods: ['*'], stripPath: true, service: 's',
             rateLimit: 100, ratePeriod: '3600s', maxRequestBody: 2097152, namespace: 'example.com',
-            rateHeaders: 'kong', tags: ['guard-source:kong'], hosts: [], when: {}, rateWindows: [], sharedLimits: [],
+            rateHeaders: 'kong', tags: ['guard-source:kong', 'accept:guard_spelling'], hosts: [], when: {}, rateWindows: [], sharedLimits: [],
             policies: {
                 access: { allow: ['10.0.0.0/8'] }, cors: { origins: ['https://a.example'], credentials: true, maxAge: '3600s' }, cache: { ttl: '60s' },
             },

@@ -336,8 +336,9 @@ static void fill_namespace(struct import *m, const char *ns, const json_t *own,
         json_t *route = json_array_get(routes, i);
         if (hosts != NULL)
             json_put_shared(route, "hosts", hosts);
-        /* A plugin guards only its own route. */
-        json_put(route, "tags", json_pack("[s]", RESTRICTIONS_SOURCE_TAG "kong"));
+        /* A plugin guards only the requests that its own route matches. */
+        json_put(route, "tags",
+                 json_pack("[s, s]", RESTRICTIONS_SOURCE_TAG "kong", "accept:guard_spelling"));
         add(m, "routes", ns, json_incref(route));
     }
     add_dependencies(m, ns, &claims);
