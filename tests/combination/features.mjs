@@ -322,6 +322,7 @@ export const ROUTE_OPTIONS = {
         add: policy('static', (r, world) => ({ root: world.files, maintenance: '/system/maintenance.html', extensions: ['html'], precompressed: ['gzip'], sendfile: r.odds(0.5), revalidate: r.pick(['0s', '1s']) })),
         acted: hasHeader('last-modified'),
     },
+    'a maintenance route': { rare: true, add: (route) => (route.tags = [...route.tags ?? [], 'maintenance-route:target']) },
     'static.accelRedirect': {
         rare: true,
         fits: (slot, target) => forwards(slot, target) && slot.target === undefined,

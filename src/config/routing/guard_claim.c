@@ -234,9 +234,18 @@ static bool is_wider(const struct guard_claim *c)
                               : path_cover_is_wider(c->pattern, c->mark->pattern);
 }
 
+/* A site's routes also have the guards that they only inherit. It gives those that its paths add to the
+ * requests below them, through further routes. */
+static bool is_same_site(const struct guard_claim *c)
+{
+    const char *own = tag_after(&c->own.route->tags, "from-site:");
+    const char *other = tag_after(&c->guarded->tags, "from-site:");
+    return own != NULL && other != NULL && strcmp(own, other) == 0;
+}
+
 static bool may_choose(const struct guard_claim *c)
 {
-    return c->pattern != NULL && !is_translated(c->own.route) && !is_wider(c);
+    return c->pattern != NULL && !is_translated(c->own.route) && (is_same_site(c) || !is_wider(c));
 }
 
 /* The requests that miss the guarded route get a redirect or another fixed response. */
@@ -339,6 +348,9 @@ static bool lacks_denial(struct guard_claim *c)
         return true;
     if (json_is_false(json_object_get(c->own.route->policies, "respond")))
         return false;
+    if (is_same_site(c) && !is_wider(c) &&
+        (unless == NULL || json_object_get(c->own.route->policies, "respond") != NULL))
+        return false;
     if (unless != NULL)
         return restrictions_responder(c->own, POLICIES_REJECTS_OTHERS) == NULL;
     return has_wider_hosts(c) || !path_cover_contains(c->mark->cover, c->pattern);
@@ -379,7 +391,9 @@ struct restrictions_lack guard_claim_lacking_of_namespace(struct guard_settings 
         json_object_size(own.route->policies) == 0 || is_left_to_source(own.route, &own.ns->tags))
         return nothing;
     const struct model_route plain = {.ns = own.route->ns};
-    return lacking_guard(&(struct comparison){{&plain, own.ns}, own, .is_chosen = true});
+    /* The rules of access add up (config/model/policies/policies_sum.h). */
+    return lacking_policy(&(struct comparison){{&plain, own.ns}, own, .is_chosen = true},
+                          policies_field_at("auth"));
 }
 
 struct restrictions_lack guard_claim_lacking_after_move(struct guard_settings own,

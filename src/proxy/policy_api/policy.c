@@ -4,22 +4,41 @@
 #include <stdlib.h>
 
 #include "config/model/policies/policies.h"
+#include "config/model/policies/policies_sum.h"
 #include "config/model/routes/backends.h"
+#include "config/model/routes/maintenance_route.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
 
+/* Returns the route's section with the rules of the namespace's that add up, as a new reference. A
+ * secret header is for the routes that have no headers of their own. */
+static json_t *sum_of(const char *name, const json_t *inherited, const struct model_route *route)
+{
+    json_t *own = json_object_get(route->policies, name);
+    if (inherited != NULL && strcmp(name, "access") == 0 &&
+        !model_strings_has(&route->tags, POLICIES_SUM_OWN_ACCESS))
+        return policies_sum_access(inherited, own);
+    if (inherited == NULL || strcmp(name, "headers") != 0 ||
+        model_strings_has(&route->tags, POLICIES_SUM_OWN_HEADERS))
+        return json_incref(own);
+    json_t *all = json_object();
+    policies_sum_headers(all, inherited, false);
+    policies_sum_headers(all, own, true);
+    return all;
+}
+
 /* Returns a new object with the merged sections. A route's `false` removes the namespace's
- * section. */
-static json_t *merge(json_t *ns_sections, json_t *route_sections)
+ * section. route may be NULL. */
+static json_t *merge(json_t *ns_sections, const struct model_route *route)
 {
     json_t *all = json_object();
     json_each_member (name, section, ns_sections)
         json_put_shared(all, name, section);
-    json_each_member (name, section, route_sections) {
+    json_each_member (name, section, route != NULL ? route->policies : NULL) {
         if (json_is_false(section))
             (void)json_object_del(all, name);
         else
-            json_put_shared(all, name, section);
+            json_put(all, name, sum_of(name, json_object_get(all, name), route));
     }
     return all;
 }
@@ -60,7 +79,7 @@ static void compile(struct policy_scope *scope, unsigned id)
     if (section == NULL)
         return;
     scope->is_inherited =
-        scope->route == NULL || policies_value_at(scope->route->policies, t->section) != section;
+        scope->route == NULL || policies_value_at(scope->route->policies, t->section) == NULL;
     p->configs[id] = t->create(section, scope);
     assert(p->configs[id] != NULL);
     for (enum policy_hook hook = POLICY_ACCESS; hook < POLICY_HOOK_COUNT; hook++) {
@@ -72,8 +91,10 @@ static void compile(struct policy_scope *scope, unsigned id)
 struct policy *policy_create(const struct policy_table *table, const struct model_namespace *ns,
                              const struct model_route *route)
 {
-    json_t *source =
-        merge(ns != NULL ? ns->policies : NULL, route != NULL ? route->policies : NULL);
+    json_t *source = merge(ns != NULL ? ns->policies : NULL, route);
+    if (route != NULL && json_object_get(source, "static") == NULL &&
+        maintenance_route_name(route).len > 0)
+        json_put(source, "static", json_object());
     add_backend_sections(source, route);
     if (json_object_size(source) == 0) {
         json_decref(source);

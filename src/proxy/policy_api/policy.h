@@ -1,5 +1,5 @@
 /* Compiled policies: the merged policy sections of a route and its namespace. A route's section
- * replaces the namespace's as a whole.
+ * replaces the namespace's, except for the rules that add up (config/model/policies/policies_sum.h).
  *
  * Reference-counted. A request keeps the version that it started with. */
 #ifndef PROXY_POLICY_API_POLICY_H

@@ -69,13 +69,6 @@ const GAPS = {
         under({ auth }, { auth: false }),
         second('/shop/**', {}, { auth, headers: { request: { set: { 'X-Env': 'prod', 'User-Agent': 'gateway' } } } }),
     ]],
-    headers_replaced: [[
-        under({ headers: remove('X-Internal') }, { headers: { response: { set: { A: 'b' } } } }),
-        under({ headers: { request: { set: { 'X-Ip': '{client}' } } } }, { headers: remove('A') }),
-    ], [
-        under({ headers: remove('X-Internal') }, { headers: { request: { set: { 'X-Internal': 'no' } } } }),
-        under({ headers: { request: { set: { 'X-Env': 'prod' } } } }, { headers: remove('A') }),
-    ]],
     cache_shared: [[own({ ...exchange(), cache: { perCaller: false } }), under(exchange(), { cache: { perCaller: false } })], [
         own({ ...exchange(), cache: {} }),
         own({ ...exchange({ type: 'client_credentials' }), cache: { perCaller: false } }),

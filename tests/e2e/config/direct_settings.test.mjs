@@ -62,7 +62,8 @@ test('each main field has a short form, which the schema accepts', async () => {
             assert.ok(isValid(fileOf(site)) && isValid(fileOf({ '/a/**': site })), name);
         }
     }
-    for (const site of [{ compress: true }, { auth: false }, { rateLimit: ['1/1s'] }, { rateLimit: 5 }, { guard: './a.ts' }, { methods: 'GET' }]) assert.ok(isValid(fileOf(site)), JSON.stringify(site));
+    for (const site of [{ compress: true }, { auth: false }, { rateLimit: ['1/1s'] }, { rateLimit: 5 }, { guard: './a.ts' }, { methods: 'GET' },
+        { module: false }, { modules: false }, { module: [false, './a.ts'] }, { guard: [false, './a.ts'] }, { access: [false, OFFICE] }, { headers: [false, { A: 'b' }] }]) assert.ok(isValid(fileOf(site)), JSON.stringify(site));
     for (const site of [{ cors: true }, { cache: { tll: '5m' } }, { guard: true }, { guards: true }]) assert.ok(!isValid(fileOf(site)), JSON.stringify(site));
     assert.deepEqual(fields.filter((f) => /route|service|domain/.test(f.kind) && policies.some((p) => p.name === f.name.split('.')[0])), []);
 });
@@ -70,14 +71,14 @@ test('each main field has a short form, which the schema accepts', async () => {
 test('the nearest setting counts, whatever the order of the lines', async () => {
     const site = {
         cache: '1m', '/a/**': { cache: '2m' }, '/a/b/**': { cache: false }, '/a/b/c': { retries: 1 }, '~/a/x.*': { retries: 1 }, '/ab': { retries: 1 },
-        '/p/**': { policies: { cache: { ttl: '3m' } } }, '/p/q': { retries: 1 }, '/m/**': { methods: 'GET', cache: '4m' }, '/m/get': { methods: 'GET' }, '/m/any': { retries: 1 },
+        '/p/**': { policies: { cache: { ttl: '3m' } } }, '/p/q': { retries: 1 }, '/m/**': { methods: 'GET', cache: '4m' }, '/m/get': { methods: 'GET', retries: 1 }, '/m/put': { methods: 'PUT', retries: 1 },
     };
     const routes = await expand(site);
-    assert.deepEqual(['/a/b/c', '~/a/x.*', '/ab', '/p/**', '/p/q', '/m/get', '/m/any'].map((path) => routes[path].policies.cache.ttl), [undefined, '2m', '1m', '3m', '1m', '4m', '1m']);
+    assert.deepEqual(['/a/b/c', '~/a/x.*', '/ab', '/p/**', '/p/q', '/m/get', '/m/put'].map((path) => routes[path].policies.cache.ttl), [undefined, '2m', '1m', '3m', '3m', '4m', '1m']);
     assert.deepEqual(await expand(Object.fromEntries(Object.entries(site).reverse())), routes);
 });
 
-test('a responder ends the one above it, and a rewrite stays with its pattern', async () => {
+test('a target ends the response and the rewrite above it', async () => {
     const routes = await expand({ '/a/**': { redirect: '/new' }, '/a/b': { retries: 1 }, '/a/c': 'localhost:1', '/a/d': { respond: 'ok' },
         '/r/**': { rewrite: '/v2/{*}', respond: { status: 503, unless: OFFICE } }, '/r/b': 'localhost:1' });
     assert.deepEqual(['/a/b', '/a/c', '/a/d', '/r/b'].map((path) => Object.keys(routes[path].policies ?? {})), [['redirect'], [], ['respond'], ['respond']]);
@@ -126,10 +127,6 @@ test('guard modules add up', () => withSite(async (apply, get) => {
 // Beside a guarded /admin/**: the lines, the message, and the lines that follow its advice.
 const PHP = 'localhost:9000';
 const MISTAKES = [
-    [{ '~.*\\.php': PHP }, 'write ~(?!/admin/).*\\.php,', { '~(?!/admin/).*\\.php': PHP }],
-    [{ '~/[a-z]+': PHP }, 'write ~(?!/admin(?:/|$))/[a-z]+,', { '~(?!/admin(?:/|$))/[a-z]+': PHP }],
-    [{ '~(?!/admin/x).*\\.php': PHP }, 'takes /admin/.php from /admin/**', { '~.*\\.php': { upstream: PHP, access: OFFICE } }],
-    [{ '/{app}/staff/**': { access: OFFICE }, '/shop/**': PHP }, 'takes /shop/staff from', { '/{app}/staff/**': { access: OFFICE }, '/shop/**': PHP, '/shop/staff/**': PHP }],
     [{ '/{app}/pub/**': { access: false }, '/admin/pub/a': PHP }, 'whose access differs: set access here', { '/{app}/pub/**': { access: false }, '/admin/pub/a': { access: false } }],
     [{ '/en/**': { stripPath: true } }, 'add the path /en/admin/** with respond: 404', { '/en/**': { stripPath: true }, '/en/admin/**': { respond: 404 } }],
     [{ '/en/**': { rewrite: '/{*}' } }, 'reaches /admin of the same upstream', { '/en/**': { rewrite: '/docs/{*}' } }],
@@ -137,19 +134,12 @@ const MISTAKES = [
     [{ '/up': { rewrite: '/admin/up' } }, 'set access here', { '/up': { rewrite: '/admin/up', access: false } }],
     [{ '/x/**': '127.0.0.1:3000/admin' }, 'reaches /admin/x', { '/x/**': '127.0.0.1:3001/admin' }],
     [{ '/admin/files/**': './www/private', '/files/**': './www' }, 'add the path /files/private/** with', { '/admin/files/**': './www/private', '/files/**': './www', '/files/private/**': { respond: 404 } }],
-    [{ '/admin/a': { access: { deny: '10.0.0.1' } } }, 'without access.allow: repeat that rule here, or end it with tags: [accept:access_replaced]', { '/admin/a': { access: { deny: '10.0.0.1' }, tags: ['accept:access_replaced'] } }],
-    [{ '/admin/a': { policies: { access: { deny: ['10.0.0.1'] } } } }, 'without access.allow', { '/admin/a': { access: '192.0.2.1' } }],
-    [{ '/r/**': { methods: 'GET', access: OFFICE } }, 'covers only some requests', { '/r/**': [{ methods: 'GET', access: OFFICE }, { respond: 403 }] }],
-    [{ '/r/**': { when: { headers: { A: 'b' } }, access: OFFICE } }, 'covers only some requests', { '/r/**': [{ when: { headers: { A: 'b' } }, access: OFFICE }, { access: false }] }],
-    [{ '/w/**': { methods: 'POST', access: OFFICE }, '/w/a': PHP }, 'takes /w/a from /w/**', { '/w/**': { methods: 'POST', access: OFFICE }, '/w/a': { upstream: PHP, methods: 'POST' } }],
-    [{ '/g/**': { guard: './a.ts' }, '~/[gh]/a': PHP }, 'without its guard', { '/g/**': { guard: './a.ts' }, '~/[gh]/a': { guard: false } }],
     [{ '/api/**': { access: OFFICE, stripPath: true } }, 'accept this with /**: {tags: [accept:path_bypass]}', { '/api/**': { access: OFFICE, stripPath: true }, '/**': { tags: ['accept:path_bypass'] } }],
-    [{ '~.*\\.js': { access: { deny: '10.0.0.1' } } }, 'repeat that access here', { '~.*\\.js': { access: { allow: OFFICE, deny: '10.0.0.1' } } }],
-    [{ '/a/**': { auth: { users: {} } }, '~/[ab]/x': { auth: { users: {}, optional: true } } }, 'takes /a/x from /a/**'],
+    [{ '/a/**': { auth: { users: {} } }, '~/[ab]/x': { auth: { users: {}, optional: true } } }, 'or end it with tags: [accept:groups_replaced]',
+        { '/a/**': { auth: { users: {} } }, '~/[ab]/x': { auth: { users: {}, optional: true }, tags: ['accept:groups_replaced'] } }],
     ...['/a, /b', '/a,/b', '/a /a/*', '/(a|b)/**'].map((path) => [{ [path]: { access: OFFICE } }, 'is one pattern', { '/{x:a|b}/**': { access: OFFICE } }]),
     [{ '/${P}/**': { access: OFFICE } }, 'a path has no variables'],
-    [{ '~^/staff': { access: OFFICE } }, 'must match the whole path', { '~^/staff.*': { access: OFFICE } }],
-    ...['/staff/', '/staff/.*'].map((path) => [{ [path]: { access: OFFICE } }, 'does not cover the paths below it: write /staff/**']),
+    [{ '/staff/.*': { access: OFFICE } }, 'guards only the names that begin with a dot: write /staff/**', { '/staff/**': { access: OFFICE } }],
     [{ '/v1/**': { rewrite: '/v2/**' } }, 'write rewrite: /v2/{*}'],
     [{ '/v1/**': { redirect: 'https://b.test/{request.uri}' } }, 'write redirect: https://example.com/{*}', { '/v1/**': { redirect: '/login?next={request.uri}' } }],
     [{ compress: true, policies: { compress: false } }, 'is given twice'],
@@ -159,16 +149,13 @@ const MISTAKES = [
     [{ headers: { A: '{secret.a}' } }, 'works only at the end of a request header'],
     [{ '/f/**': { folder: './www', headers: { request: { A: '{secret.a}' } } } }, 'only to the upstream beside it'],
     [{ rateLimit: '1/1s', rateBurst: 2 }, 'is part of the rate', { rateLimit: ['10/1s burst 20', '100/1m'] }],
-    [{ '/api/**': PHP, '/api/a': { cache: '1m' } }, 'does not inherit the upstream, folder or module of /api/**', { '/api/**': PHP, '/api/a': { upstream: PHP, cache: '1m' } }],
-    [{ '/v1/**': { rewrite: '/v2/{*}' }, '/v1/a': { cache: '1m' } }, 'does not inherit the rewrite', { '/v1/**': { rewrite: '/v2/{*}' }, '/v1/a': { rewrite: false } }],
-    [{ headers: { A: 'b' }, '/a': { policies: { headers: { response: { set: { C: 'd' } } } } } }, 'without its response.set', { headers: { A: 'b' }, '/a': { headers: { C: 'd' } } }],
 ];
 
 for (const [lines, message, fixed] of MISTAKES) {
     test(`${JSON.stringify(lines)} gets its fix`, async () => {
         const wrong = await check({ '/admin/**': { access: OFFICE }, ...lines });
         assert.ok(wrong.status === 1 && (wrong.stdout + wrong.stderr).includes(message), wrong.stderr);
-        assert.equal(wrong.stderr.includes('--strict allows none'), /not inherit|not cover|whole path|is sent as|response.set/.test(message), wrong.stderr);
+        assert.equal(wrong.stderr.includes('--strict allows none'), /begin with a dot|is sent as/.test(message), wrong.stderr);
         const right = await check({ '/admin/**': { access: OFFICE }, ...fixed });
         assert.equal(right.status, 0, right.stderr);
     });

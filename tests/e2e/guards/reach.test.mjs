@@ -77,13 +77,7 @@ const MISTAKES = {
     'a route': [{ ...fileOf(app(ADMIN)), routes: [{ name: 'r', hosts: ['b.test'], paths: ['/**'], service: 'a.test' }] }, /routes\[0\]: GET b.test\/admin/],
     'an open path that strips': [fileOf(app({ ...KEYS, '/hooks/**': { auth: false, stripPath: true } })), /\/hooks\/NAME: \{rewrite: \/NAME, auth: false\}/, fileOf(app({ ...KEYS, '/hooks/push': { auth: false, rewrite: '/push' } }))],
     'the same with a guard module': [fileOf(app({ guard: './guard.js', '/hooks/**': { guard: false, stripPath: true } })), /without its guard/],
-    'a login on /': [fileOf(app({ '/': KEYS })), /GET a.test\/x .* write \/\*\*,/, fileOf(app({ '/**': KEYS }))],
-    'a guard on a literal path': [fileOf(app({ '/admin': { guard: './guard.js' } })), /write \/admin\/\*\*,/, fileOf(app({ '/admin': { guard: './guard.js', ...ACCEPT } }))],
-    'a guard on a literal path with its own upstream': [fileOf(app({ '/admin': app(OFFICE) })), /write \/admin\/\*\*,/],
-    '403 on a folder name': [fileOf(app({ '/admin/': { respond: 403 } })), /write \/admin\/\*\*,/],
-    'a guard on a glob': [fileOf(app({ '/*.sql': CLOSED })), /a.test\/x\/x.sql .* write ~\/\.\*\\\.sql,/, fileOf(app({ '~/.*\\.sql': CLOSED }))],
     'a guard among headers': [fileOf(app({ headers: OFFICE })), /guards nothing/],
-    'a header for an extension': [fileOf(app({ '/assets/**': './www', '~/.*\\.css': CACHED })), /assets\/x.css .* write ~\(\?!\/assets\/\)/, fileOf(app({ '/assets/**': './www', '~(?!/assets/)/.*\\.css': CACHED }))],
     'a folder on a literal path': [fileOf({ '/assets': './www' }), /write \/assets\/\*\*,/, fileOf({ '/assets/**': './www' })],
     'a condition beside the upstream': [fileOf(app(CRAWLER)), /its own entry/, fileOf(app({ '/**': [CRAWLER] }))],
     'a path in place of the site': [fileOf(app({ '/**': OTHER })), /own upstream or folder gets none/],
@@ -127,6 +121,7 @@ test('correct files get none', async () => {
         fileOf(app({ '/': './www', '/favicon.ico': './www', '/LICENSE': './www' })),
         fileOf(app({ '/api/**': APP, '~/.*\\.css': CACHED })),
         fileOf(app({ respond: 503 })),
+        fileOf(app({ '/admin': KEYS, '/*.sql': CLOSED, '/assets/**': './www', '~/.*\\.css': CACHED })),
         fileOf({ upstream: 'app:80', ...FORWARD, '/docs/**': { upstream: 'docs:80', auth: false } }),
     ]) assert.deepEqual(await warningsOf(file), [], JSON.stringify(file));
 });
@@ -184,24 +179,6 @@ const QUESTIONS = {
                 const open = await get('b', path);
                 return open.status === 200 && (await get('a', open.text.replace(/^\/\w+/, ''))).status === 403;
             },
-        };
-    },
-    'an open path below a guard': (pick, upstream) => {
-        const literal = pick(['/admin', '/admin/', '/admin/api']);
-        const beside = pick([{}, { '/docs/**': OFFICE }, ADMIN, OFFICE, { '/admin/**': CACHED }, { '/admin/**': `${upstream}other` }]);
-        return {
-            a: { upstream, [literal]: { upstream, ...OFFICE }, ...beside },
-            paths: PATHS.filter((path) => path.startsWith(literal.replace(/\/?$/, '/'))),
-            shows: async (get, path) => /^\/s\d+\//.test((await get('a', path)).text),
-        };
-    },
-    'a request that moves': (pick, upstream) => {
-        const a = { upstream, [pick(GUARDED.slice(1))]: pick([upstream, `${upstream}other`, `${upstream}other`, `${upstream}other`]) };
-        return {
-            a,
-            b: { [pick(['~/[a-z/]*x\\.php', '~/[a-z/]*x', '/admin/7', '/admin/{id}/x', '/docs/**'])]: CACHED, ...a },
-            paths: PATHS,
-            shows: async (get, path) => (await get('a', path)).text !== (await get('b', path)).text,
         };
     },
 };

@@ -72,7 +72,7 @@ export async function clientOf(gateway, seed, paths = PATHS) {
         const agent = new Agent({ keepAlive: true, maxSockets: 4 });
         const responses = await Promise.all(clients.flatMap(([method, headers], client) => paths.map(async (path) => {
             const { status, text } = await gateway.proxy(path, { method, agent, headers: { Host: `n${seed}`, ...headers } });
-            return { client, path, status, text: status === 200 ? text : '' };
+            return { client, path, status, text: status === 200 ? text : '', isClosed: text.includes('path_guarded') };
         })));
         agent.destroy();
         return responses;

@@ -8,7 +8,6 @@
 #include "config/file/sites/site_members.h"
 #include "config/model/model_listener.h"
 #include "config/model/policies/identity_headers.h"
-#include "config/routing/path_overlap.h"
 #include "config/routing/path_pattern.h"
 #include "config/routing/path_sets.h"
 #include "core/codec/ip_address.h"
@@ -187,148 +186,6 @@ static void report_bypass(void *user, const struct reach_bypass *b)
          b->open.target->kind, reach_map_describe(&b->guarded.request, direct),
          report_line(j->r, place_of(j, b->guarded.request.route, place)), b->lack.text,
          fix_of(b, text));
-}
-
-/* --- the paths below a guard are open --- */
-
-/* Returns the path whose subtree the pattern may be meant for, or an empty string. A response for
- * one path is common, and no path lies below a file. */
-static struct str stem_of(const struct reach_map_route *r)
-{
-    const struct str text = str_of(pattern_of(r));
-    const struct str path = json_text_str(json_array_get(r->shortest, 0));
-    if (path_pattern_is_regex(r->routed->v[0])) {
-        const bool is_start =
-            str_starts(text, STR("~^")) || (r->serves && str_eq(str_skip(text, 1), path));
-        return is_start && strchr("$*+?", text.p[text.len - 1]) == NULL ? path : STR("");
-    }
-    if (r->serves && str_ends(text, STR("/.*")) && path.len > strlen("/."))
-        return str_slice(path, 0, path.len - 1);
-    const bool is_file =
-        r->targets.n == 1 && r->targets.v[0].mapping.is_folder && has_extension(path);
-    return (text.len > 1 && str_ends(text, STR("/"))) || (r->serves && is_literal(r) && !is_file)
-               ? path
-               : STR("");
-}
-
-static void check_below(const struct job *j, const struct reach_map_route *r)
-{
-    const struct str text = str_of(pattern_of(r));
-    struct reach_map_request q = reach_map_request(r);
-    struct reach_bypass_lack lack;
-    if (!reach_map_set_path(&q, stem_of(r)) ||
-        (!r->serves && restrictions_responder(r->settings, POLICIES_REJECTS) == NULL))
-        return;
-    (void)snprintf(q.path, sizeof(q.path), "%.*s/x", STR_ARG(url_path_trim_slash(stem_of(r))));
-    struct reach_map_request below = q;
-    below.route = reach_map_select(&q);
-    if (below.route == NULL || !reach_bypass_lacks(&q, &below, true, &lack))
-        return;
-    const struct str stem =
-        url_path_trim_slash(str_ends(text, STR("/.*")) ? str_slice(text, 0, text.len - 2) : text);
-    /* A path that sets this guard for the subtree shows that the author tells the two apart. */
-    const bool is_deliberate =
-        lack.is_disabled ? str_starts(str_of(pattern_of(below.route)), stem)
-                         : !path_pattern_text_is_all(str_of(pattern_of(below.route))) &&
-                               guard_settings_section(below.route->settings, lack.setting) != NULL;
-    for (size_t i = 0; !is_deliberate && i < r->targets.n; i++) {
-        if (reach_map_same_target(below.route, &r->targets.v[i]) == NULL ||
-            r->targets.v[i].is_fallback)
-            continue;
-        const bool is_regex = text.p[0] == '~';
-        warn(j, &q,
-             "reaches the %s without this %s, because the pattern %s: write %.*s%s" OR_ACCEPT,
-             r->targets.v[i].kind, lack.setting,
-             is_regex ? "must match the whole path" : "does not cover the paths below it",
-             STR_ARG(is_regex ? text : stem), is_regex ? ".*" : "/**");
-        return;
-    }
-}
-
-/* A star before an extension looks like a glob for all folders, but stays within one segment. */
-static void check_glob(const struct job *j, const struct reach_map_route *r)
-{
-    const struct str text = str_of(pattern_of(r));
-    const struct str folder = str_slice(text, 0, str_after_last(text, '/'));
-    const struct str name = str_skip(text, folder.len);
-    struct reach_map_request q = reach_map_request(r);
-    struct reach_bypass_lack lack;
-    if (!str_starts(name, STR("*.")) || strcspn(text.p, "~*{:") < folder.len ||
-        strpbrk(name.p + 1, "*{") != NULL || r->targets.n == 0)
-        return;
-    (void)snprintf(q.path, sizeof(q.path), "%.*sx/x%s", STR_ARG(folder), name.p + 1);
-    struct reach_map_request below = q;
-    below.route = reach_map_select(&q);
-    if (below.route == NULL || !reach_bypass_lacks(&q, &below, true, &lack) || lack.is_disabled ||
-        reach_map_same_target(below.route, r->targets.v) == NULL)
-        return;
-    warn(j, &q,
-         "reaches the %s without this %s, because * matches no slash here: write "
-         "~%.*s.*\\%s" OR_ACCEPT,
-         r->targets.v[0].kind, lack.setting, STR_ARG(folder), name.p + 1);
-}
-
-/* --- a path without a target moves requests --- */
-
-static bool names_no_target(const struct reach_map_route *r)
-{
-    return json_object_get(r->note, "rivals") != NULL;
-}
-
-static bool is_other_target(const struct reach_map_route *r, const struct reach_map_route *owner)
-{
-    if (owner->settings.route->modules.n > r->settings.route->modules.n)
-        return true;
-    for (size_t i = 0; i < owner->targets.n; i++) {
-        const struct reach_map_target *t = reach_map_same_target(r, &owner->targets.v[i]);
-        if (t == NULL || t->mapping.strips != owner->targets.v[i].mapping.strips ||
-            (t->mapping.rewrite == NULL && owner->targets.v[i].mapping.rewrite != NULL))
-            return true;
-    }
-    return false;
-}
-
-static bool takes_request(struct reach_map_request *q, const struct reach_map_route *owner)
-{
-    struct buf path;
-    bool found = false;
-    buf_init(&path, REACH_MAP_PATH_SIZE);
-    const bool overlaps = path_overlap_find(q->route->routed->v[0], owner->routed->v[0], &path);
-    for (size_t i = 0; overlaps && !found && i < 2 * (size_t)PATH_OVERLAP_VARIANTS; i++) {
-        q->method = reach_map_request(i % 2 == 0 ? q->route : owner).method;
-        found = reach_map_set_variant(q, buf_str(&path), i / 2) &&
-                reach_map_select(q) == q->route &&
-                reach_map_select_without(q, names_no_target) == owner;
-    }
-    buf_finish(&path);
-    return found;
-}
-
-static void check_moved(const struct job *j, const struct reach_map_route *r)
-{
-    const json_t *rivals = json_object_get(r->note, "rivals");
-    struct reach_map_request q = reach_map_request(r);
-    for (size_t i = 0; r->serves && i < json_array_size(rivals); i++) {
-        const struct reach_map_route *owner = reach_map_find(
-            &j->map, r->settings.route->ns, json_text_str(json_array_get(rivals, i)));
-        if (owner == NULL || owner->addresses.n == 0 || !owner->serves ||
-            !is_other_target(r, owner) || !takes_request(&q, owner))
-            continue;
-        char fix[TEXT_SIZE] = "repeat that target here";
-        const struct str prefix = url_path_trim_slash(path_sets_prefix(owner->routed->v[0]));
-        const bool has_choice = strchr(pattern_of(r), '|') != NULL;
-        if (path_pattern_is_regex(r->routed->v[0]) && prefix.len > 0 &&
-            !path_sets_contains(owner->routed->v[0], r->routed->v[0])) {
-            (void)snprintf(fix, sizeof(fix), "write ~(?!%.*s%s)%s%s%s", STR_ARG(prefix),
-                           str_starts(str_skip(str_of(q.path), prefix.len), STR("/")) ? "/" : "",
-                           has_choice ? "(?:" : "", pattern_of(r) + 1, has_choice ? ")" : "");
-        }
-        warn(j, &q,
-             "changes its target, because this path does not inherit the upstream, folder or "
-             "module of %s, but only the site's: %s" OR_ACCEPT,
-             pattern_of(owner), fix);
-        return;
-    }
 }
 
 /* --- a target gets no request --- */
@@ -514,9 +371,6 @@ static void check_all(struct job *j)
         const struct reach_map_route *r = &j->map.v[i];
         if (r->note == NULL || r->addresses.n == 0 || reach_map_is_accepted(r))
             continue;
-        check_below(j, r);
-        check_glob(j, r);
-        check_moved(j, r);
         check_unused(j, r);
     }
     for (size_t i = 0; i < j->map.n;)

@@ -1,6 +1,5 @@
 #include "config/file/sites/site_block.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "config/file/sites/site_hints.h"
@@ -111,6 +110,49 @@ bool site_block_takes_list(struct str key)
     return false;
 }
 
+/* Takes the false from the settings that add up. */
+static void read_end(struct site_block *b, struct site_block_setting *s)
+{
+    const bool is_modules = str_has_item(STR("module, modules"), s->name);
+    if (!is_modules && !str_has_item(STR("guard, headers, access"), s->name))
+        return;
+    s->ends = json_is_false(s->value) || json_is_false(json_array_get(s->value, 0));
+    if (!s->ends)
+        return;
+    json_t *rest = json_array();
+    (void)json_array_extend(rest, s->value);
+    (void)json_array_remove(rest, 0);
+    site_block_replace(b, s, rest);
+    if (!is_modules && json_array_size(rest) == 0)
+        s->value = json_false();
+    else if (s->owner == SITE_BLOCK_POLICY && json_array_size(rest) == 1)
+        s->value = json_array_get(rest, 0);
+}
+
+/* What names no policy, or one for the second time, is left to the route, which rejects it. */
+static void add_listed(struct site_block *b, struct report *r)
+{
+    const struct site_block_setting *given = find(b, STR("policies"));
+    if (given == NULL)
+        return;
+    const char *base = given->place;
+    json_each_member (key, value, given->value) {
+        const struct policies_field *f = policies_find("", str_of(key));
+        const struct site_block_setting *before = f != NULL ? find(b, str_of(f->path)) : NULL;
+        if (before != NULL && !before->is_listed)
+            report_problem(r, before->place, "is given twice, also below policies: keep this one");
+        if (f == NULL || before != NULL || json_is_null(value))
+            continue;
+        json_t *place = json_sprintf("%s.%s", base, key);
+        struct site_block_setting s = {
+            SITE_BLOCK_POLICY, str_of(f->path), key, value, mem_strdup(json_string_value(place)),
+            .is_listed = true};
+        read_end(b, &s);
+        vec_push(b, s);
+        json_decref(place);
+    }
+}
+
 static void add_key(struct site_block *b, const char *key, json_t *value, bool is_site,
                     struct report *r)
 {
@@ -129,6 +171,7 @@ static void add_key(struct site_block *b, const char *key, json_t *value, bool i
         s.place = mem_strdup(place);
         if ((json_is_string(value) || json_is_integer(value)) && site_block_takes_list(s.name))
             site_block_replace(b, &s, json_pack("[O]", value));
+        read_end(b, &s);
         vec_push(b, s);
     }
     json_decref(joined);
@@ -165,8 +208,8 @@ void site_block_read(struct site_block *b, json_t *value, const char *place, boo
         return;
     if (json_is_string(value) || json_is_array(value)) {
         key = short_key(value);
-        const struct site_block_setting s = {SITE_BLOCK_OWN, str_of(key), key, value,
-                                             mem_strdup(place)};
+        const struct site_block_setting s = {SITE_BLOCK_OWN, str_of(key),       key,
+                                             value,          mem_strdup(place), .is_short = true};
         vec_push(b, s);
     } else if (!json_is_object(value)) {
         report_value(r, place,
@@ -179,6 +222,7 @@ void site_block_read(struct site_block *b, json_t *value, const char *place, boo
         if (!is_site || !site_block_is_path(key))
             add_key(b, key, member, is_site, r);
     }
+    add_listed(b, r);
 }
 
 void site_block_finish(struct site_block *b)
@@ -219,12 +263,6 @@ json_t *site_block_value(const struct site_block *b, const char *name)
     return s != NULL ? s->value : NULL;
 }
 
-json_t *site_block_policy(const struct site_block *b, const char *name)
-{
-    json_t *direct = site_block_value(b, name);
-    return direct != NULL ? direct : fields_member(site_block_value(b, "policies"), name);
-}
-
 bool site_block_has_upstream(const struct site_block *b)
 {
     return find(b, STR("upstream")) != NULL || find(b, STR("discover")) != NULL;
@@ -235,16 +273,61 @@ bool site_block_names_service(const struct site_block *b)
     return find(b, STR("service")) != NULL || find(b, STR("backends")) != NULL;
 }
 
-bool site_block_has_target(const struct site_block *b)
+bool site_block_has_destination(const struct site_block *b)
 {
     return site_block_has_upstream(b) || site_block_names_service(b) ||
-           find(b, STR("folder")) != NULL || find(b, STR("module")) != NULL;
+           find(b, STR("folder")) != NULL;
 }
 
-bool site_block_accepts(const struct site_block *b, const struct site_block *site, const char *gap)
+bool site_block_has_module(const struct site_block *b)
 {
-    char tag[MODEL_NAME_MAX];
-    json_t *tags = site_block_value(b, "tags");
-    (void)snprintf(tag, sizeof(tag), "accept:%s", gap);
-    return json_text_has_name(tags != NULL ? tags : site_block_value(site, "tags"), str_of(tag));
+    const struct site_block_setting *s = find(b, STR("module"));
+    return s != NULL && (!s->ends || json_array_size(s->value) > 0);
+}
+
+bool site_block_has_target(const struct site_block *b)
+{
+    return site_block_has_destination(b) || site_block_has_module(b);
+}
+
+bool site_block_responds_by(const struct site_block *b, const char *name)
+{
+    /* A response with exceptions filters clients. static without a root configures a folder, and mcp
+     * without tools an upstream. */
+    static const struct {
+        const char *name;
+        const char *with;
+        const char *without;
+    } responders[] = {
+        {.name = "redirect"}, {"respond", .without = "unless"}, {"static", .with = "root"},
+        {.name = "llm"},      {"mcp", .with = "tools"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(responders); i++) {
+        const json_t *section = site_block_value(b, responders[i].name);
+        if (json_is_object(section) && (name == NULL || strcmp(name, responders[i].name) == 0) &&
+            (responders[i].with == NULL || fields_member(section, responders[i].with) != NULL) &&
+            (responders[i].without == NULL ||
+             fields_member(section, responders[i].without) == NULL))
+            return true;
+    }
+    return false;
+}
+
+bool site_block_replaces_target(const struct site_block *b)
+{
+    return site_block_has_destination(b) || site_block_responds_by(b, NULL) ||
+           (b->n > 0 && b->v[0].is_short);
+}
+
+bool site_block_has_tag(const struct site_block *b, const char *tag)
+{
+    return json_has_string(site_block_value(b, "tags"), tag);
+}
+
+void site_block_add(struct site_block *b, const char *name, json_t *value)
+{
+    struct site_block_setting s = {.key = name, .place = mem_strdup(b->place)};
+    s.owner = site_block_owner_of(str_of(name), false, &s.name);
+    site_block_replace(b, &s, value);
+    vec_push(b, s);
 }

@@ -11,7 +11,7 @@ enum site_block_owner {
     SITE_BLOCK_ROUTE,
     SITE_BLOCK_SERVICE,
     SITE_BLOCK_DOMAIN,
-    SITE_BLOCK_POLICY, /* a direct policy */
+    SITE_BLOCK_POLICY, /* directly, or within "policies" */
 };
 
 struct site_block_setting {
@@ -20,6 +20,9 @@ struct site_block_setting {
     const char *key; /* as in the file; borrowed */
     json_t *value;   /* borrowed; never JSON null */
     char *place;     /* its path in the file */
+    bool is_short;   /* it is the block's whole value */
+    bool is_listed;  /* it stands within "policies" */
+    bool ends;       /* it adds to nothing above it: the file has false, or [false, value] */
 };
 
 struct site_block {
@@ -59,16 +62,26 @@ void site_block_replace(struct site_block *b, struct site_block_setting *s, json
 /* Returns the value of a setting, or NULL. */
 json_t *site_block_value(const struct site_block *b, const char *name);
 
-/* Returns a policy that the block has directly or in "policies", or NULL. */
-json_t *site_block_policy(const struct site_block *b, const char *name);
-
 bool site_block_has_upstream(const struct site_block *b);
 bool site_block_names_service(const struct site_block *b);
 
-/* Returns true for either of those, a folder or a module file. */
+/* Returns true for either of those, or a folder. */
+bool site_block_has_destination(const struct site_block *b);
+
+bool site_block_has_module(const struct site_block *b);
+
+/* Returns true for a destination or a module file. */
 bool site_block_has_target(const struct site_block *b);
 
-/* Returns true if the block's tags, or else those of its site, accept a guard gap. */
-bool site_block_accepts(const struct site_block *b, const struct site_block *site, const char *gap);
+/* Returns true if that policy of the block responds in place of a target. NULL means any. */
+bool site_block_responds_by(const struct site_block *b, const char *name);
+
+/* Returns true for a destination, a response, or a module in the short form. */
+bool site_block_replaces_target(const struct site_block *b);
+
+bool site_block_has_tag(const struct site_block *b, const char *tag);
+
+/* Adds a generated setting, and takes ownership of its value. name is static. */
+void site_block_add(struct site_block *b, const char *name, json_t *value);
 
 #endif

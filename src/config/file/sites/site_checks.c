@@ -2,10 +2,7 @@
 
 #include <stdio.h>
 
-#include "config/file/sites/site_inherit.h"
-#include "config/model/policies/restrictions.h"
-#include "config/routing/path_pattern.h"
-#include "core/base/container.h"
+#include "config/model/policies/policies.h"
 #include "core/codec/json/json_access.h"
 
 enum { TEXT_SIZE = 64 };
@@ -26,119 +23,6 @@ json_t *site_checks_read_policy(const char *name, json_t *section)
     json_t *stored = site_checks_read_policies(given);
     json_decref(given);
     return stored;
-}
-
-static bool has_all(json_t *group, json_t *wanted)
-{
-    json_each (item, wanted) {
-        if (!json_text_has_name(group, json_text_str(item)))
-            return false;
-    }
-    json_each_member (name, value, wanted) {
-        if (!json_text_has_name(group, str_of(name)))
-            return false;
-    }
-    return true;
-}
-
-struct replacement {
-    const struct site_block *site;
-    const struct site_block *above;
-    const struct site_block *path;
-    struct report *r;
-};
-
-static void report_replaced(const struct replacement *x, struct restrictions_lack lack,
-                            const char *gap)
-{
-    char text[RESTRICTIONS_TEXT_SIZE];
-    if (site_block_accepts(x->path, x->site, gap))
-        return;
-    report_warning(
-        x->r,
-        site_block_find(x->path,
-                        site_block_find(x->path, lack.policy) != NULL ? lack.policy : "policies")
-            ->place,
-        "%s replaces that of %s, without its %s: repeat that here, or add the tag accept:%s",
-        lack.policy, x->above == x->site ? "the site" : "a path above",
-        restrictions_describe(lack, text) + strlen(lack.policy) + 1, gap);
-}
-
-static void check_policy(const struct replacement *x, const char *name)
-{
-    static const char *const header_rules[] = {"headers.request.remove", "headers.request.set",
-                                               "headers.response.remove", "headers.response.set",
-                                               "headers.response.add"};
-    const struct model_route path = {
-        .policies = site_checks_read_policy(name, site_block_policy(x->path, name))};
-    const bool is_replaced = json_is_object(json_object_get(path.policies, name));
-    const struct model_route site = {
-        .policies =
-            is_replaced ? site_checks_read_policy(name, site_block_policy(x->above, name)) : NULL};
-    const struct restrictions_lack lack =
-        restrictions_lacking(&(struct restrictions_query){.a.route = &site, .b.route = &path});
-    if (lack.field != NULL)
-        report_replaced(x, lack, restrictions_gap(name));
-    for (size_t i = 0; i < ARRAY_LEN(header_rules); i++) {
-        if (!has_all(policies_value_at(path.policies, header_rules[i]),
-                     policies_value_at(site.policies, header_rules[i])))
-            report_replaced(x, (struct restrictions_lack){name, .field = header_rules[i]},
-                            "headers_replaced");
-    }
-    json_decref(site.policies);
-    json_decref(path.policies);
-}
-
-static void check_rewrite(const struct site_tree *t, const struct site_tree_path *p)
-{
-    const struct site_block *own = &p->block;
-    if (site_inherit_has_responder(own) || site_block_find(own, "modules") != NULL)
-        return;
-    for (size_t level = p->above.n + 1; level-- > 0;) {
-        const struct site_block *b = site_tree_level(t, p, level);
-        const char *pattern = level > 0 ? p->above.v[level - 1]->text : PATH_PATTERN_ALL;
-        if (level > 0 && site_block_has_target(b))
-            return;
-        if (json_is_object(site_block_value(b, "rewrite")) &&
-            site_block_policy(own, "rewrite") == NULL && strcmp(pattern, p->text) != 0) {
-            report_warning(t->out->r, own->place,
-                           "does not inherit the rewrite of %s: write its own, or rewrite: false",
-                           pattern);
-            return;
-        }
-        if (site_inherit_has_responder(b))
-            return;
-    }
-}
-
-/* A path with only methods looks like a restriction, but only selects requests. */
-static void check_methods(const struct site_tree *t, const struct site_tree_path *p)
-{
-    if (p->block.n != 1 || site_block_find(&p->block, "methods") == NULL || p->above.n > 0 ||
-        p->near.n > 0 || site_block_find(t->site, "methods") != NULL)
-        return;
-    report_warning(t->out->r, p->block.place,
-                   "other methods still reach this path through the site: to reject them, make it "
-                   "a list with the second entry {respond: 405}");
-}
-
-void site_checks_path(const struct site_tree *t, const struct site_tree_path *p, bool has_own_route)
-{
-    struct replacement x = {t->site, t->site, &p->block, t->out->r};
-    check_rewrite(t, p);
-    if (has_own_route)
-        check_methods(t, p);
-    for (const struct policies_field *const *f = guard_settings_rows();
-         !has_own_route && *f != NULL; f++) {
-        if ((*f)->guard < POLICIES_SHIELDS && site_block_find(t->site, (*f)->path) == NULL)
-            check_policy(&x, (*f)->path);
-    }
-    for (size_t level = 0; site_block_find(x.path, "headers") == NULL && level <= p->above.n;
-         level++) {
-        x.above = site_tree_level(t, p, level);
-        if (level == 0 || site_block_find(x.above, "headers") != NULL)
-            check_policy(&x, "headers");
-    }
 }
 
 static struct str namespace_of(const json_t *value)

@@ -2,12 +2,7 @@
 #ifndef CONFIG_FILE_SITES_SITE_CHECKS_H
 #define CONFIG_FILE_SITES_SITE_CHECKS_H
 
-#include "config/file/sites/site_tree.h"
-
-/* Warns about what a path does not inherit: the rules of replaced policies, and the rewrite above it.
- * If the site has a route of its own, the server compares the restrictions with that (change/gaps/). */
-void site_checks_path(const struct site_tree *t, const struct site_tree_path *p,
-                      bool has_own_route);
+#include "config/file/sites/site_output.h"
 
 /* Returns one policy in stored form, as a new object of policies. NULL if it is absent or invalid. */
 json_t *site_checks_read_policy(const char *name, json_t *section)

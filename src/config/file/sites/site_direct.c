@@ -48,8 +48,6 @@ static void read_policy(const struct reading *x)
     struct site_block_setting *s = x->s;
     struct report *r = x->d->out->r;
     json_t *given = s->value;
-    if (site_output_member(site_block_value(x->block, "policies"), s->name.p, NULL) != NULL)
-        report_problem(r, s->place, "is given twice, also below policies: keep this one");
     site_block_replace(x->block, s, site_short_expand(policies_find("", s->name), given));
     if (str_eq(s->name, STR("redirect")) || str_eq(s->name, STR("rewrite")))
         check_target(x);
@@ -97,7 +95,7 @@ bool site_direct_read(const struct site_direct_reader *d, struct site_block *b, 
     bool has_any = false;
     for (size_t i = 0; i < b->n; i++) {
         const struct reading x = {d, b, &b->v[i], name};
-        if (x.s->owner == SITE_BLOCK_POLICY)
+        if (x.s->owner == SITE_BLOCK_POLICY && !x.s->is_listed)
             read_policy(&x);
         else if (str_eq(x.s->name, STR("guard")))
             read_guard(&x);

@@ -1,28 +1,31 @@
 #include "config/file/sites/site_fallback.h"
 
+#include "config/file/sites/site_chain.h"
 #include "config/file/sites/site_guards.h"
 #include "config/file/sites/site_inherit.h"
+#include "config/model/routes/backends.h"
 #include "config/model/routes/fallback_route.h"
 #include "core/codec/json/json_access.h"
 
 static bool has_destination(const struct site_block *b)
 {
-    return site_block_has_upstream(b) || site_block_names_service(b) ||
-           site_block_find(b, "folder") != NULL ||
-           site_output_member(site_block_value(b, "static"), "root", NULL) != NULL;
+    return site_block_has_destination(b) || site_block_responds_by(b, "static");
 }
 
 /* A response above the path may be what closes it. */
-bool site_fallback_is_wanted(const struct site_tree *t, const struct site_tree_path *p)
+bool site_fallback_is_wanted(const struct site_tree_path *p)
 {
     static const char *const responders[] = {"respond", "redirect", "llm", "mcp", NULL};
+    const size_t destination = site_chain_last(p, has_destination);
     for (const char *const *name = responders; *name != NULL; name++) {
-        const struct site_block *source = site_inherit_source(t, p, site_tree_levels(p), *name);
-        if (source != NULL && site_inherit_responds_by(source, *name))
+        const size_t source = site_chain_source(p, *name);
+        if (source != SITE_CHAIN_NONE && site_block_responds_by(p->levels.v[source].block, *name) &&
+            site_chain_keeps_response(p, source, *name, true))
             return false;
     }
-    return site_block_find(&p->block, "module") != NULL && !has_destination(&p->block) &&
-           has_destination(t->site) &&
+    return p->route != NULL &&
+           site_inherit_target(p) > site_chain_last(p, site_block_has_destination) &&
+           has_destination(p->levels.v[destination].block) &&
            site_output_member(site_guards_policy(p->route, "static"), "root", NULL) == NULL;
 }
 
@@ -31,21 +34,31 @@ static json_t *secrets_of(json_t *headers)
     return site_output_member(site_output_member(headers, "request", NULL), "secrets", NULL);
 }
 
-bool site_fallback_is_as_site(const struct site_tree *t, const struct site_tree_path *p)
+static bool has_any(const struct site_block *b, const char *const *names)
 {
-    bool has_secrets = secrets_of(site_block_policy(t->site, "headers")) != NULL;
-    for (size_t level = 1; level < site_tree_levels(p); level++) {
-        const struct site_block *b = site_tree_level(t, p, level);
-        json_t *headers = site_block_policy(b, "headers");
-        has_secrets |= b != &p->block && secrets_of(headers) != NULL;
-        if (has_secrets && headers != NULL)
+    while (*names != NULL && site_block_find(b, *names) == NULL)
+        names++;
+    return *names != NULL;
+}
+
+static bool changes_target(const struct site_block *b)
+{
+    return site_block_has_destination(b) || site_block_first(b, SITE_BLOCK_SERVICE) != NULL ||
+           has_any(b, fallback_route_policies) || has_any(b, backends_service_fields) ||
+           site_block_find(b, "preserveHost") != NULL;
+}
+
+bool site_fallback_is_as_site(const struct site_tree_path *p)
+{
+    const size_t module = site_inherit_target(p);
+    bool has_secrets = false;
+    for (size_t level = 0; level < p->levels.n; level++) {
+        const struct site_block_setting *headers = site_chain_at(p, level, "headers");
+        has_secrets |= level != module && headers != NULL && secrets_of(headers->value) != NULL;
+        if (level > 0 && has_secrets && headers != NULL)
             return false;
-        for (const char *const *name = fallback_route_policies; *name != NULL; name++) {
-            if (site_block_policy(b, *name) != NULL)
-                return false;
-        }
     }
-    return site_block_find(&p->block, "preserveHost") == NULL;
+    return site_chain_last(p, changes_target) == 0;
 }
 
 json_t *site_fallback_policies(json_t *policies)

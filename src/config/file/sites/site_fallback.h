@@ -1,15 +1,15 @@
-/* Site fallback: which paths send what their modules pass on to the site's target
+/* Site fallback: which paths send what their modules pass on to the target that they inherit
  * (config/model/routes/fallback_route.h). */
 #ifndef CONFIG_FILE_SITES_SITE_FALLBACK_H
 #define CONFIG_FILE_SITES_SITE_FALLBACK_H
 
 #include "config/file/sites/site_tree.h"
 
-/* Returns true if the path would have the site's upstream or folder, but for its "module". */
-bool site_fallback_is_wanted(const struct site_tree *t, const struct site_tree_path *p);
+/* Returns true if the path would have an upstream or a folder, but for its "module". */
+bool site_fallback_is_wanted(const struct site_tree_path *p);
 
-/* Returns true if it would have that target with the settings of the site's own route. */
-bool site_fallback_is_as_site(const struct site_tree *t, const struct site_tree_path *p);
+/* Returns true if it would have the target of the site's own route, with the same settings. */
+bool site_fallback_is_as_site(const struct site_tree_path *p);
 
 /* Returns a new object with those of a route's policies that belong to its target. */
 json_t *site_fallback_policies(json_t *policies) __attribute__((warn_unused_result));

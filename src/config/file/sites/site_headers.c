@@ -74,64 +74,6 @@ void site_headers_read(json_t *headers, json_t *given, const char *place, struct
     }
 }
 
-static struct str name_of(const json_t *element)
-{
-    return json_is_object(element) ? json_text_member(element, "name") : json_text_str(element);
-}
-
-/* Deletes a header from the first n kinds of rules. */
-static void forget(json_t *side, size_t n, struct str name)
-{
-    for (size_t i = 0; i < n; i++) {
-        json_t *rules = json_object_get(side, RULES[i]);
-        const char *key = NULL;
-        json_t *value = NULL;
-        void *next = NULL;
-        json_object_foreach_safe(rules, next, key, value)
-        {
-            if (str_eq_nocase(str_of(key), name))
-                (void)json_object_del(rules, key);
-        }
-        for (size_t k = json_array_size(rules); k > 0; k--) {
-            if (str_eq_nocase(name_of(json_array_get(rules, k - 1)), name))
-                (void)json_array_remove(rules, k - 1);
-        }
-        if (json_array_size(rules) + json_object_size(rules) == 0)
-            (void)json_object_del(side, RULES[i]);
-    }
-}
-
-/* "add" replaces only another "add". */
-static void add_side(json_t *all, json_t *side)
-{
-    json_each_member (key, rules, side) {
-        const size_t n = strcmp(key, "add") == 0 ? 1 : ARRAY_LEN(RULES);
-        json_each_member (name, value, rules)
-            forget(all, n, str_of(name));
-        for (size_t i = 0; i < json_array_size(rules); i++)
-            forget(all, n, name_of(json_array_get(rules, i)));
-    }
-    json_each_member (key, rules, side) {
-        json_t *before = json_object_get(all, key);
-        if (json_object_update(before, rules) != 0 && json_array_extend(before, rules) != 0)
-            json_put_shared(all, key, rules);
-    }
-}
-
-void site_headers_add(json_t *all, json_t *headers, bool with_secrets)
-{
-    json_t *copy = json_deep_copy(headers);
-    if (!with_secrets)
-        (void)json_object_del(json_object_get(copy, "request"), "secrets");
-    json_each_member (key, side, copy) {
-        if (json_is_object(side) && json_is_object(json_object_get(all, key)))
-            add_side(json_object_get(all, key), side);
-        else
-            json_put_shared(all, key, side);
-    }
-    json_decref(copy);
-}
-
 void site_headers_origins(const struct site_output_entry *route, const struct site_block_setting *s)
 {
     for (size_t i = 0; i < ARRAY_LEN(SIDES); i++) {

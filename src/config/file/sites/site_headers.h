@@ -1,4 +1,4 @@
-/* Site headers: the direct headers of sites and paths, which add up by name. */
+/* Site headers: the short form of the headers of sites and paths. */
 #ifndef CONFIG_FILE_SITES_SITE_HEADERS_H
 #define CONFIG_FILE_SITES_SITE_HEADERS_H
 
@@ -7,9 +7,6 @@
 /* Completes a section that site_short_expand() has made of given: false removes a header, and {secret.NAME}
  * makes a secret one. */
 void site_headers_read(json_t *headers, json_t *given, const char *place, struct report *r);
-
-/* Adds such a section to all, in place of the rules for the same names. Copies what it adds. */
-void site_headers_add(json_t *all, json_t *headers, bool with_secrets);
 
 /* Records the place of each header that the section sets. */
 void site_headers_origins(const struct site_output_entry *route,

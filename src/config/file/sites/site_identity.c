@@ -1,4 +1,4 @@
-/* A rule in the headers policy cannot do this: it would replace the namespace's policy, and remove
+/* A rule in the headers policy cannot do this: it would remove
  * what the route's modules set. A claim reaches the routes of other files, and a drop tag the
  * file's sites in other namespaces. */
 #include "config/file/sites/site_identity.h"

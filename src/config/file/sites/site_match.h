@@ -1,16 +1,15 @@
-/* Site matching: predicts the router's choice among the paths of a site, which have their routes. */
+/* Site matching: predicts the router's choice between two linked paths of a site. */
 #ifndef CONFIG_FILE_SITES_SITE_MATCH_H
 #define CONFIG_FILE_SITES_SITE_MATCH_H
 
 #include "config/file/sites/site_tree.h"
 
-bool site_match_is_same_pattern(const struct site_tree_path *a, const struct site_tree_path *b);
+/* Returns true if a, as it is written, surely precedes b for the requests that both match. */
+bool site_match_precedes(const struct site_tree *t, const struct site_tree_path *a,
+                         const struct site_tree_path *b);
 
-/* The method "*" stands for one that no path lists. */
-bool site_match_has_method(const struct site_tree_path *p, struct str method);
-
-/* Returns true if a surely precedes b on sample, a path that both patterns match. */
-bool site_match_precedes(const struct site_tree_path *a, const struct site_tree_path *b,
-                         const char *sample);
+/* The same for the patterns of their routes. */
+bool site_match_route_precedes(const struct site_tree *t, const struct site_tree_path *a,
+                               const struct site_tree_path *b);
 
 #endif

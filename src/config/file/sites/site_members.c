@@ -4,6 +4,7 @@
 
 #include "config/file/sites/site_address.h"
 #include "config/model/fields/fields.h"
+#include "config/model/policies/restrictions.h"
 #include "core/codec/json/json_access.h"
 
 enum { HASH_DIGITS = 8 };
@@ -22,6 +23,7 @@ bool site_members_is_exception(const json_t *route)
         return true;
     return !site_members_is_guarded(route) &&
            (json_is_false(fields_member(policies, "respond")) ||
+            json_text_has_name(fields_member(route, "tags"), STR(RESTRICTIONS_NO_GUARD_TAG)) ||
             json_text_has_name(fields_member(route, "tags"), STR("accept:path_bypass")));
 }
 

@@ -144,7 +144,7 @@ static void read_list(struct use u, struct site_block *b, struct site_block_sett
     u.name = json_array_size(given) > 1 ? NULL : u.name;
     for (size_t i = 0; i == 0 || i < json_array_size(given); i++) {
         const bool has_fields = json_is_object(json_array_get(s->value, i));
-        json_t *place = json_sprintf(has_fields ? "%s[%zu]" : "%s", s->place, i);
+        json_t *place = json_sprintf(has_fields ? "%s[%zu]" : "%s", s->place, i + s->ends);
         u.place = json_string_value(place);
         json_push(list, read_entry(&u, json_array_get(given, i)));
         json_decref(place);
@@ -156,7 +156,7 @@ static void read_list(struct use u, struct site_block *b, struct site_block_sett
 void site_modules_read(const struct site_direct_reader *d, struct site_block *b, const char *name)
 {
     const struct site_block_setting *s = site_block_find(b, "module");
-    if (s != NULL)
+    if (site_block_has_module(b))
         read_list((struct use){d, .name = name}, b, &b->v[s - b->v]);
 }
 

@@ -1,30 +1,13 @@
 #include "config/file/sites/site_notes.h"
 
-#include "config/file/sites/site_inherit.h"
+#include "config/file/sites/site_chain.h"
+#include "config/model/policies/restrictions.h"
 #include "config/routing/path_pattern.h"
 #include "core/codec/json/json_access.h"
-
-static void add_rivals(json_t *names, const struct site_tree_list *paths)
-{
-    for (size_t i = 0; i < paths->n; i++) {
-        if (site_block_has_target(&paths->v[i]->block))
-            json_push(names, json_string(paths->v[i]->name));
-    }
-}
 
 static bool has_modules(const struct site_block *b)
 {
     return site_block_find(b, "module") != NULL || site_block_find(b, "modules") != NULL;
-}
-
-/* A path with only conditions has one purpose: to give its requests to the site's target. */
-static bool only_selects(const struct site_block *b)
-{
-    for (size_t i = 0; i < b->n; i++) {
-        if (!str_has_item(STR("methods, when, order, name"), b->v[i].name))
-            return false;
-    }
-    return true;
 }
 
 static bool repeats_target(const struct site_block *b, const struct site_block *site)
@@ -37,12 +20,14 @@ static bool repeats_target(const struct site_block *b, const struct site_block *
 static bool is_target_unused(const struct site_tree *t)
 {
     bool is_unused = site_block_has_target(t->site) && !has_modules(t->site) &&
-                     site_block_policy(t->site, "errorPages") == NULL;
+                     site_block_find(t->site, "errorPages") == NULL;
     for (size_t i = 0; is_unused && i < t->n; i++) {
-        const struct site_block *b = &t->v[i]->block;
-        is_unused =
-            t->v[i]->route == NULL || (site_inherit_has_responder(b) && !has_modules(b) &&
-                                       !site_block_names_service(b) && !repeats_target(b, t->site));
+        const struct site_tree_path *p = t->v[i];
+        const struct site_block *b =
+            p->levels.v[site_chain_last(p, site_block_replaces_target)].block;
+        is_unused = p->route == NULL ||
+                    (b != t->site && site_output_member(p->route, "modules", NULL) == NULL &&
+                     !site_block_names_service(b) && !repeats_target(b, t->site));
     }
     return is_unused;
 }
@@ -59,17 +44,14 @@ void site_notes_add(const struct site_tree *t)
         const struct site_block *b = i + 1 < t->n ? &p->block : t->site;
         if (p->route == NULL)
             continue;
-        const bool has_target = site_block_has_target(b);
+        const bool has_target = site_block_has_target(b) && p->routed == p->pattern;
         const bool is_all =
             path_pattern_text_is_all(str_of(p->text)) && !site_tree_has_conditions(p);
-        json_t *rivals = site_inherit_has_responder(b) || has_modules(b) || only_selects(b)
-                             ? NULL
-                             : json_array();
-        add_rivals(rivals, &p->above);
-        add_rivals(rivals, &p->near);
+        const struct site_block *own = p->origin != NULL ? &p->origin->block : b;
+        const struct site_block *tagged = site_block_find(own, "tags") != NULL ? own : t->site;
         json_put(json_object_get(t->out->notes, ns), p->name,
-                 json_pack("{s:s, s:b, s:b, s:b, s:o*}", "site", t->site->place, "accepts",
-                           site_block_accepts(b, t->site, "path_bypass"), "hasTarget", has_target,
-                           "hidesTarget", is_unused && has_target && is_all, "rivals", rivals));
+                 json_pack("{s:s, s:b, s:b, s:b}", "site", t->site->place, "accepts",
+                           site_block_has_tag(tagged, RESTRICTIONS_BYPASS_TAG), "hasTarget",
+                           has_target, "hidesTarget", is_unused && has_target && is_all));
     }
 }

@@ -4,8 +4,7 @@
  *   site         the place of its site
  *   accepts      the file gives it the tag accept:path_bypass
  *   hasTarget    it names an upstream, folder or module
- *   hidesTarget  it replaces the site's own route, and no path uses the site's target
- *   rivals       only without a target or response: the routes with a target that may overlap it */
+ *   hidesTarget  it replaces the site's own route, and no path uses the site's target */
 #ifndef CONFIG_FILE_SITES_SITE_NOTES_H
 #define CONFIG_FILE_SITES_SITE_NOTES_H
 

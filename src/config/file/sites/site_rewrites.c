@@ -1,27 +1,27 @@
 /* The image of a path is a pattern of all that its target can get from it. Two paths reach the same resource if their images overlap. */
 #include "config/file/sites/site_rewrites.h"
 
-#include <ctype.h>
-
+#include "config/file/sites/site_chain.h"
 #include "config/file/sites/site_guards.h"
-#include "config/model/fields/scalar.h"
+#include "config/file/sites/site_mapping.h"
+#include "config/file/sites/site_pattern.h"
 #include "config/model/policies/policies_variables.h"
 #include "config/model/services/service_url.h"
 #include "config/routing/path_pattern.h"
 #include "config/routing/path_sets.h"
 #include "core/base/buf.h"
 #include "core/codec/json/json_access.h"
-#include "core/codec/url.h"
 #include "core/codec/url_path.h"
 
 /* How one path reaches one target. The texts are borrowed. */
 struct use {
     struct site_tree_path *path;
-    json_t *target;      /* names the endpoint or the service; "/" for any folder */
-    struct str base;     /* the path of the endpoint's URL, or the folder */
-    struct str from;     /* the start of the pattern that is replaced */
-    struct str to;       /* by this */
-    struct str template; /* or else this is the whole path */
+    json_t *target;                      /* names the endpoint or the service; "/" for any folder */
+    struct str base;                     /* the path of the endpoint's URL, or the folder */
+    struct str from;                     /* the start of the pattern that is replaced */
+    struct str to;                       /* by this */
+    struct str template;                 /* or else this is the whole path */
+    const struct site_tree_path *anchor; /* the path whose pattern those three refer to */
     struct path_pattern *image;
     bool is_fallback; /* only if its modules do not respond */
 };
@@ -34,21 +34,10 @@ struct uses {
 
 /* --- images --- */
 
-static bool add_quoted(struct buf *b, struct str text)
-{
-    bool fits = true;
-    for (size_t i = 0; fits && i < text.len; i++) {
-        const unsigned char c = (unsigned char)text.p[i];
-        fits = c <= ' ' || c > '~' ? url_encode(b, str_slice(text, i, i + 1))
-                                   : buf_addf(b, isalnum(c) || c == '/' ? "%c" : "\\%c", c);
-    }
-    return fits;
-}
-
 static bool add_part(struct buf *b, const struct path_pattern_part *part)
 {
     if (part->kind == PATH_PATTERN_LITERAL)
-        return add_quoted(b, part->text);
+        return site_pattern_quote(b, part->text);
     if (part->kind == PATH_PATTERN_REGEX)
         return buf_addf(b, "(?:%.*s)", STR_ARG(part->text));
     return buf_add(b, part->kind == PATH_PATTERN_PARAM     ? STR("[^/]+")
@@ -68,9 +57,10 @@ static bool add_template(struct buf *b, struct str template, const struct path_p
         while (i < n && (parts[i].kind > PATH_PATTERN_PARAM || name.len == 0 ||
                          !str_eq(parts[i].name, name)))
             i++;
-        fits = add_quoted(b, literal) && (i < n ? add_part(b, &parts[i]) : buf_add(b, STR(".*")));
+        fits = site_pattern_quote(b, literal) &&
+               (i < n ? add_part(b, &parts[i]) : buf_add(b, STR(".*")));
     }
-    return fits && add_quoted(b, template);
+    return fits && site_pattern_quote(b, template);
 }
 
 static struct path_pattern *compile(struct str text)
@@ -104,10 +94,11 @@ static struct path_pattern *image_of(const struct use *u, const struct site_tree
     struct buf b;
     buf_init(&b, PATH_PATTERN_TEXT_MAX);
     const bool is_known =
-        buf_add(&b, STR("~")) && add_quoted(&b, u->base) &&
-        (u->template.len > 0 ? p == u->path && add_template(&b, u->template, p->pattern)
-                             : str_starts(str_of(p->text), u->from) && add_quoted(&b, u->to) &&
-                                   add_rest(&b, str_skip(str_of(p->text), u->from.len)));
+        buf_add(&b, STR("~")) && site_pattern_quote(&b, u->base) &&
+        (u->template.len > 0
+             ? p == u->anchor && add_template(&b, u->template, p->pattern)
+             : str_starts(str_of(p->text), u->from) && site_pattern_quote(&b, u->to) &&
+                   add_rest(&b, str_skip(str_of(p->text), u->from.len)));
     struct path_pattern *image = is_known ? compile(buf_str(&b)) : NULL;
     buf_finish(&b);
     return image;
@@ -120,20 +111,17 @@ static struct str text_of(json_t *object, const char *name)
     return json_text_str(site_output_member(object, name, NULL));
 }
 
-static void read_mapping(struct use *u, json_t *rewrite)
+static void read_mapping(struct use *u, json_t *rewrite, bool strips)
 {
-    const struct str text = str_of(u->path->text);
+    const struct str text = str_of(u->anchor->text);
     const struct str template = text_of(rewrite, "path");
     const struct str variables = str_skip(template, str_index(template, '{', 0));
     const struct str literal = str_slice(template, 0, template.len - variables.len);
-    const json_t *strip = site_output_member(u->path->route, "stripPath", NULL);
-    const bool is_prefix = path_pattern_is_prefix(u->path->pattern);
+    const bool is_prefix = path_pattern_is_prefix(u->anchor->pattern);
     const struct str start = is_prefix ? str_slice(text, 0, str_after_last(text, '/') - 1) : text;
-    bool strips = false;
     u->to = url_path_trim_slash(template.len > 0 ? literal : text_of(rewrite, "prefix"));
     if (template.len == 0) {
-        const bool replaces = text_of(rewrite, "prefix").len > 0 ||
-                              (strip != NULL && scalar_bool(strip, true, &strips) && strips);
+        const bool replaces = text_of(rewrite, "prefix").len > 0 || strips;
         u->from = replaces ? start : STR("");
         if (replaces && is_prefix && text.p[start.len + 1] != '*') /* /img* also strips /img */
             u->template = STR("{*}");
@@ -145,45 +133,64 @@ static void read_mapping(struct use *u, json_t *rewrite)
     }
 }
 
-/* owner is the route, or one of its backends. */
-static void add_use(struct uses *all, struct use u, json_t *owner)
+static bool sets_path(json_t *rewrite)
 {
-    json_t *rewrite = owner != u.path->fallback ? site_guards_policy(owner, "rewrite") : NULL;
-    const bool sets_path = text_of(rewrite, "path").len + text_of(rewrite, "prefix").len > 0;
-    read_mapping(&u, sets_path ? rewrite : site_guards_policy(u.path->route, "rewrite"));
+    return text_of(rewrite, "path").len + text_of(rewrite, "prefix").len > 0;
+}
+
+/* It reads the settings as they are written, so that the paths that inherit them have the same
+ * mapping. backend may be NULL. */
+static void add_use(struct uses *all, struct use u, json_t *backend)
+{
+    const struct site_mapping m = site_mapping_of(u.path);
+    const struct site_block_setting *s = site_chain_at(u.path, m.rewrite, "rewrite");
+    json_t *rewrite = site_guards_policy(backend, "rewrite");
+    size_t level = site_chain_last(u.path, site_block_has_destination);
+    if (!sets_path(rewrite)) {
+        rewrite = s != NULL && !m.strip_is_nearer && sets_path(s->value) ? s->value : NULL;
+        level = rewrite != NULL ? m.rewrite : m.strip;
+    }
+    u.anchor = level == SITE_CHAIN_NONE ? u.path
+               : level == 0             ? all->tree->v[all->tree->n - 1]
+                                        : u.path->levels.v[level].path;
+    read_mapping(&u, rewrite, m.strip != SITE_CHAIN_NONE);
     u.base = url_path_trim_slash(u.base);
     u.is_fallback = u.path->fallback != NULL;
     vec_push(all, u);
 }
 
-static void add_service(struct uses *all, struct site_tree_path *p, json_t *owner)
+/* owner names the service. */
+static void add_service(struct uses *all, struct site_tree_path *p, json_t *owner, json_t *backend)
 {
     const struct str name = text_of(owner, "service");
     const json_t *urls = name.len > 0 ? json_object_get(all->services, name.p) : NULL;
-    if (name.len > 0 && urls == NULL)
-        add_use(all, (struct use){p, .target = json_text_string(name)}, owner);
+    if (name.len > 0 && !json_is_array(urls))
+        add_use(all, (struct use){p, .target = json_text_string(name)}, backend);
     json_each (item, urls) {
         char key[SERVICE_URL_ENDPOINT_SIZE];
         const struct str base = service_url_endpoint(json_text_str(item), key);
-        add_use(all, (struct use){p, json_text_string(str_of(key)), .base = base}, owner);
+        add_use(all, (struct use){p, json_text_string(str_of(key)), .base = base}, backend);
     }
 }
 
 static void add_uses(struct uses *all, struct site_tree_path *p)
 {
     json_t *target = p->fallback != NULL ? p->fallback : p->route;
-    const json_t *backends = site_output_member(target, "backends", NULL);
+    const struct site_block_setting *backends =
+        site_chain_at(p, site_chain_last(p, site_block_has_destination), "backends");
     const struct str root = text_of(site_guards_policy(target, "static"), "root");
     json_t *respond = site_guards_policy(p->route, "respond");
     if (json_is_object(site_guards_policy(p->route, "redirect")) ||
         (json_is_object(respond) && site_output_member(respond, "unless", NULL) == NULL))
         return;
     if (root.len > 0)
-        add_use(all, (struct use){p, json_string("/"), .base = root}, p->route);
-    add_service(all, p, target);
-    add_service(all, p, site_guards_policy(target, "split"));
-    for (size_t i = 0; i < json_array_size(backends); i++)
-        add_service(all, p, json_array_get(backends, i));
+        add_use(all, (struct use){p, json_string("/"), .base = root}, NULL);
+    add_service(all, p, target, NULL);
+    add_service(all, p, site_guards_policy(target, "split"), NULL);
+    if (backends == NULL || site_output_member(target, "backends", NULL) == NULL)
+        return;
+    json_each (backend, backends->value)
+        add_service(all, p, backend, backend);
 }
 
 /* --- the check --- */
@@ -199,6 +206,8 @@ static struct path_pattern *own_image(struct use *u)
     if (u->image == NULL)
         u->image = image_of(u, u->path);
     if (u->image == NULL)
+        u->image = image_of(u, u->anchor);
+    if (u->image == NULL)
         u->image = compile(STR("/**"));
     return u->image;
 }
@@ -211,8 +220,8 @@ static void subtract(struct site_tree *t, const struct use *u, struct path_sets_
     const size_t n = is_site ? t->n - 1 : u->path->near.n;
     for (size_t i = 0; i < n && q->n < PATH_SETS_PATTERNS_MAX && site_tree_may_compare(t); i++) {
         const struct site_tree_path *p = paths[i];
-        if (p->pattern == NULL || site_tree_has_conditions(p) ||
-            (!is_site && !site_tree_is_above(u->path, p)) ||
+        if (p->pattern == NULL || p->kind == SITE_TREE_PART || p->route == NULL ||
+            site_tree_has_conditions(p) || (!is_site && !site_tree_is_above(u->path, p)) ||
             (path_pattern_is_regex(u->path->pattern) &&
              (path_pattern_is_regex(p->pattern) || path_pattern_is_prefix(p->pattern))))
             continue;
@@ -228,7 +237,9 @@ static void subtract(struct site_tree *t, const struct use *u, struct path_sets_
 static bool check_pair(struct site_tree *t, struct use *guarded, struct use *other)
 {
     struct site_guards_lack lack;
-    if ((guarded->is_fallback && !other->is_fallback) ||
+    const bool is_inherited = guarded->template.len > 0 && guarded->anchor == other->anchor &&
+                              str_eq(guarded->template, other->template);
+    if (is_inherited || (guarded->is_fallback && !other->is_fallback) ||
         !site_guards_find_lack(t, guarded->path, other->path, &lack) ||
         !may_overlap(own_image(guarded), own_image(other)))
         return false;
@@ -259,7 +270,7 @@ static bool check_pair(struct site_tree *t, struct use *guarded, struct use *oth
                    "reaches %s of the same %s as %s, without its %s: %s%s",
                    q.sample[0] != '\0' ? q.sample : "paths",
                    str_eq(json_text_str(other->target), STR("/")) ? "folder" : "upstream",
-                   guarded->path->text, lack.text, json_string_value(fix),
+                   guarded->path->origin->text, lack.text, json_string_value(fix),
                    json_string_value(advice));
     json_decref(advice);
     json_decref(fix);
@@ -306,8 +317,11 @@ void site_rewrites_check(struct site_tree *t, const json_t *urls)
     bool has_guard = false;
     for (size_t i = 0; i < t->n; i++) {
         struct site_tree_path *p = t->v[i];
-        has_guard |= json_object_get(p->route, "guards") != NULL;
-        if (p->route != NULL && p->pattern != NULL)
+        has_guard |= json_array_size(json_object_get(p->route, "guards")) > 0 ||
+                     json_is_object(site_guards_policy(p->route, "auth")) ||
+                     json_is_object(site_guards_policy(p->route, "access"));
+        /* The paths of a part already stand for its requests. */
+        if (p->route != NULL && p->pattern != NULL && p->kind != SITE_TREE_PART)
             add_uses(&all, p);
     }
     if (has_guard && all.n > 1) {

@@ -1,4 +1,4 @@
-/* Site rewrites: rejects a path whose rewrite, stripPath, upstream URL or folder leads to what a direct guard protects under another path. */
+/* Site rewrites: rejects a path whose rewrite, stripPath, upstream URL or folder leads to what a guard protects under another path. */
 #ifndef CONFIG_FILE_SITES_SITE_REWRITES_H
 #define CONFIG_FILE_SITES_SITE_REWRITES_H
 

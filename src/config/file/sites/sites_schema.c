@@ -116,6 +116,12 @@ static json_t *of_module_fields(json_t *module)
                      "additionalProperties", 0, "minProperties", 1);
 }
 
+/* A setting that adds up also takes [false, VALUE]. Takes its schema. */
+static json_t *or_replacing(json_t *schema)
+{
+    return either(schema, json_pack("{s:s, s:{s:b}}", "type", "array", "contains", "const", 0));
+}
+
 json_t *sites_schema_direct(json_t *module)
 {
     json_t *fields = of_module_fields(module);
@@ -130,10 +136,14 @@ json_t *sites_schema_direct(json_t *module)
                   "a rate such as 100/1m, which all paths below it share");
     json_decref(shared);
     shorten_fields(&(struct policies_field){.path = ""}, all);
-    json_put(
-        properties, "module",
-        one_or_more(either(of_text("source file of a module, relative to this file"), fields)));
-    json_put(properties, "guard", either(one_or_more(guard), json_pack("{s:b}", "const", 0)));
+    json_t *modules =
+        one_or_more(either(of_text("source file of a module, relative to this file"), fields));
+    json_put(properties, "module", or_replacing(either(modules, json_pack("{s:b}", "const", 0))));
+    json_put(properties, "guard",
+             or_replacing(either(one_or_more(guard), json_pack("{s:b}", "const", 0))));
+    for (const char *const *name = (const char *[]){"access", "headers", NULL}; *name != NULL;
+         name++)
+        json_put(properties, *name, or_replacing(json_incref(json_object_get(properties, *name))));
     json_put(properties, "rateLimit",
              either(either(one_or_more(rate), json_pack("{s:b}", "const", 0)),
                     json_pack("{s:s}", "$ref", "#/definitions/route/properties/rateLimit")));
@@ -152,6 +162,8 @@ static json_t *of_field(const char *key, json_t *field)
     if (!site_block_takes_list(str_of(key)))
         return json_incref(field);
     json_t *both = either(json_incref(field), json_pack("{s:[s, s]}", "type", "string", "integer"));
+    if (strcmp(key, "modules") == 0)
+        both = or_replacing(either(both, json_pack("{s:b}", "const", 0)));
     json_put_shared(both, "doNotSuggest", json_object_get(field, "doNotSuggest"));
     return both;
 }

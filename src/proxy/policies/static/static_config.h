@@ -20,6 +20,7 @@ struct static_config_maintenance {
     struct static_config *files; /* owned; NULL: no maintenance page */
     char *path;                  /* owned; absolute */
     uint64_t absent_until_ms;    /* the page counts as missing until then */
+    struct str route;            /* without files: the name of the route that has the page, or "" */
 };
 
 /* The strings point into the section, unless noted. */

@@ -6,6 +6,7 @@
 
 #include "config/model/model.h"
 #include "config/model/policies/guard_settings.h"
+#include "config/model/routes/maintenance_route.h"
 #include "core/base/log.h"
 #include "core/codec/url.h"
 #include "core/codec/url_path.h"
@@ -25,10 +26,17 @@
 #include "proxy/request/proxy_listener.h"
 #include "proxy/request/proxy_policy.h"
 
+/* References to the maintenance route and its policies; or NULL. */
+struct static_page_owner {
+    struct catalog_route *route;
+    struct policy *policy;
+};
+
 struct static_request {
     struct static_lookup lookup;
     struct static_response response; /* its file is NULL during the search */
-    struct str rewritten;            /* the path, if a policy or module changed it */
+    struct static_page_owner page;
+    struct str rewritten;    /* the path, if a policy or module changed it */
     struct str merged;       /* the URL without repeated slashes, if the client must request that */
     bool is_renamed;         /* a policy or module changed the last segment of the path */
     bool awaits_maintenance; /* the lookup is for the maintenance page */
@@ -39,7 +47,10 @@ static const struct str no_detail;
 
 static void *create(const json_t *section, const struct policy_scope *scope)
 {
-    return static_config_create(section, scope->ns_name);
+    struct static_config *c = static_config_create(section, scope->ns_name);
+    if (scope->route != NULL && c->maintenance.files == NULL)
+        c->maintenance.route = maintenance_route_name(scope->route);
+    return c;
 }
 
 static void destroy(void *config)
@@ -52,6 +63,8 @@ static void finish(struct proxy_request *r, void *state)
     struct static_request *s = state;
     static_lookup_release(r, &s->lookup);
     static_job_release(s->response.job);
+    policy_unref(s->page.policy);
+    catalog_route_unref(s->page.route);
 }
 
 static bool has_other_handler(const struct proxy_request *r)
@@ -400,17 +413,39 @@ static enum proxy_action resume_maintenance(struct proxy_request *r,
     return on_maintenance_lookup(r, m, l, s, static_lookup_resume(r, l));
 }
 
+/* Returns the route's own page, or else that of its maintenance route; or NULL. */
+static struct static_config_maintenance *find_page(struct proxy_request *r,
+                                                   struct static_request *s,
+                                                   struct static_config *c)
+{
+    if (c->maintenance.files != NULL)
+        return &c->maintenance;
+    if (s->page.route == NULL) {
+        struct catalog_route *owner =
+            catalog_find_route(r->proxy->catalog, str_of(c->ns), c->maintenance.route);
+        if (owner == NULL)
+            return NULL;
+        s->page = (struct static_page_owner){catalog_route_ref(owner),
+                                             policy_ref(catalog_route_policy(owner))};
+    }
+    c = s->page.policy != NULL ? s->page.policy->configs[POLICY_ID_STATIC] : NULL;
+    return c != NULL && c->maintenance.files != NULL ? &c->maintenance : NULL;
+}
+
 static enum proxy_action begin_unless_maintenance(struct proxy_request *r)
 {
     struct static_config *c = proxy_policy_config(r, POLICY_ID_STATIC);
-    if (c->maintenance.files == NULL)
+    if (c->maintenance.files == NULL && c->maintenance.route.len == 0)
         return begin(r);
     struct static_request *s = state_of(r);
     if (s == NULL)
         return proxy_error_out_of_memory(r);
-    const enum proxy_action action =
-        s->awaits_maintenance ? resume_maintenance(r, &c->maintenance, &s->lookup, &s->response)
-                              : begin_maintenance(r, &c->maintenance, &s->lookup, &s->response);
+    struct static_config_maintenance *m = find_page(r, s, c);
+    if (m == NULL)
+        return begin(r);
+    const enum proxy_action action = s->awaits_maintenance
+                                         ? resume_maintenance(r, m, &s->lookup, &s->response)
+                                         : begin_maintenance(r, m, &s->lookup, &s->response);
     s->awaits_maintenance = action != PROXY_NEXT;
     return s->awaits_maintenance ? action : begin(r);
 }
@@ -444,7 +479,7 @@ static enum proxy_action on_final_response(struct proxy_request *r, const void *
     if (s == NULL)
         return proxy_error_out_of_memory(r);
     static_lookup_release(r, &s->lookup);
-    *s = (struct static_request){0};
+    *s = (struct static_request){.page = s->page};
     return static_accel_begin(r, config, &s->lookup, &s->response);
 }
 

@@ -441,7 +441,6 @@ static const struct gap {
     {"path_guarded", closed_routes_check, OF_ROUTE, NEIGHBORS},
     {"path_bypass", path_bypass, OF_ROUTE, NEIGHBORS},
     {"identity_header_passed", passed_headers_identity, OF_ROUTE, NEIGHBORS},
-    {"headers_replaced", passed_headers_replaced, OF_ROUTE, NAMESPACE},
     {"transform_skipped", transform_skipped, OF_ROUTE, NAMESPACE},
     {"secret_shared", secret_shared, OF_ROUTE, NAMESPACE},
     {"cache_shared", cache_shared, OF_ROUTE, NAMESPACE},

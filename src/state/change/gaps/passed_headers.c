@@ -59,26 +59,3 @@ bool passed_headers_identity(struct gap_check *c)
     return (c->scope->v[c->index].inputs & ~(unsigned)GAP_SCOPE_DOMAINS) != 0 &&
            gap_claims_check(c);
 }
-
-bool passed_headers_replaced(struct gap_check *c)
-{
-    if (!json_is_object(json_object_get(c->policies, "headers")))
-        return false;
-    const json_t *request = guard_settings_section(gap_check_namespace(c), "headers.request");
-    json_t *names = json_array();
-    (void)json_array_extend(names, json_object_get(request, "remove"));
-    json_each_member (key, value, json_object_get(request, "set")) {
-        if (identity_headers_has_caller(json_text_str(value)) ||
-            str_contains(json_text_str(value), STR("{client")) ||
-            str_contains(json_text_str(value), STR("{request.client}")))
-            json_push(names, json_string(key));
-    }
-    const char *name = gap_check_first_passed(c, names);
-    const bool passes =
-        name != NULL && gap_check_found(c, "policies.headers",
-                                        "replaces the namespace's policy, so the client's %s "
-                                        "reaches the upstream; repeat the namespace's rule here",
-                                        name);
-    json_decref(names);
-    return passes;
-}

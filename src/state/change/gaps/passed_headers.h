@@ -8,7 +8,4 @@
 /* The route passes an identity header that its namespace or another route sets. */
 bool passed_headers_identity(struct gap_check *c);
 
-/* The route's headers policy passes a header that the namespace's would remove or set. */
-bool passed_headers_replaced(struct gap_check *c);
-
 #endif

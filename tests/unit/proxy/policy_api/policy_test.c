@@ -13,7 +13,7 @@ static json_t *parse(const char *text)
     return json;
 }
 
-/* A route's section replaces or disables that of its namespace. */
+/* A route's section replaces or disables that of its namespace. Those of headers and access add up. */
 static void test_section_inheritance(void **state)
 {
     (void)state;
@@ -27,7 +27,13 @@ static void test_section_inheritance(void **state)
         {"{\"access\":{\"deny\":[\"::1\"]}}", NULL, "{\"access\":{\"deny\":[\"::1\"]}}"},
         {"{\"access\":{\"deny\":[\"::1\"]}}", "{\"access\":false}", NULL},
         {"{\"access\":{\"deny\":[\"::1\"]}}", "{\"access\":{\"allow\":[\"::2\"]}}",
-         "{\"access\":{\"allow\":[\"::2\"]}}"},
+         "{\"access\":{\"allow\":[\"::2\"],\"deny\":[\"::1\"]}}"},
+        {"{\"access\":{\"allow\":[\"::3\"],\"deny\":[\"::1\"]}}",
+         "{\"access\":{\"deny\":[\"::2\"]}}",
+         "{\"access\":{\"allow\":[\"::3\"],\"deny\":[\"::1\",\"::2\"]}}"},
+        {"{\"headers\":{\"request\":{\"remove\":[\"A\",\"B\"]}}}",
+         "{\"headers\":{\"request\":{\"set\":{\"a\":\"1\"}}}}",
+         "{\"headers\":{\"request\":{\"remove\":[\"B\"],\"set\":{\"a\":\"1\"}}}}"},
         {"{\"access\":{\"deny\":[\"::1\"]}}", "{\"headers\":{}}",
          "{\"access\":{\"deny\":[\"::1\"]},\"headers\":{}}"},
         {NULL, "{\"cors\":false}", NULL},
