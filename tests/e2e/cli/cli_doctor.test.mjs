@@ -148,11 +148,11 @@ test('guards and the chain include what a route inherits', async () => {
         services: [{ name: 'next', urls: [url] }],
         modules: [{ name: 'm', payloadRaw: 'export function requestModifier() {}' }],
         routes: [route('full', '/full', { modules: ['m'], rateLimit: 5, policies: { cors: false, access: { allow: ['10.0.0.0/8'] }, split: { service: 'next', share: 5 }, rewrite: { path: '/x' } } }),
-            route('off', '/off', { policies: { auth: false, access: { deny: ['10.0.0.1'] } } }), route('optional', '/optional', { policies: { auth: { ...auth, optional: true } } }),
-            route('fixed', '/fixed', { policies: { respond: { text: 'before auth' } } })],
+            route('off', '/off', { policies: { auth: false, access: { deny: ['10.0.0.1'] } } }), route('optional', '/optional', { policies: { auth: { ...auth, optional: true } }, tags: ['accept:groups_replaced'] }),
+            route('fixed', '/fixed', { policies: { respond: { text: 'after auth' } } })],
     });
     const guards = async (ns) => (await get(`route-status?namespace=${ns}`)).map((r) => [r.name, r.access, ...r.guards].join(' '));
-    assert.deepEqual(await guards('chain'), ['fixed open', 'full guarded ip key', 'off open', 'optional open']);
+    assert.deepEqual(await guards('chain'), ['fixed guarded key', 'full guarded ip key', 'off open', 'optional open']);
     const { chain } = await get('route-status/chain/full');
     assert.deepEqual(chain.steps.map((s) => `${s.name}${s.inherited ? '*' : ''}`), ['access', 'limits', 'auth*', 'split', 'm', 'rewrite', 'compress*']);
     assert.deepEqual([chain.listeners, chain.domains, chain.disabledPolicies], [[{ protocol: 'http', port: gateway.proxyPort }], [{ name: 'chain', patterns: ['chain.test'] }], ['cors']]);

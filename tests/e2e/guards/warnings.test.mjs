@@ -56,7 +56,7 @@ test('each start, check, apply and doctor give the same warning', async (t) => {
 });
 
 test('a correct site passes --strict', async () => {
-    const lines = ['/admin/health: { policies: { access: false } }', '/admin/public/**: { tags: [public] }', '/admin/public/img/**: localhost:4000',
+    const lines = ['/admin/health: { policies: { access: false } }', '/admin/public/**: { access: false }', '/admin/public/img/**: localhost:4000',
         '/admin/vpn: { policies: { access: { allow: [172.16.0.0/12] } } }', '/admin/old: { policies: { respond: { status: 410 } } }',
         '~(?!/admin/).*\\.php: localhost:9000', '/api/**: { upstream: localhost:4000, stripPath: true }', '/docs/**: { policies: { rewrite: { prefix: /manual } } }'];
     const check = await run(SITE + lines.map((line) => `    ${line}\n`).join('') + SERVER, 'check', '--strict');
@@ -74,7 +74,7 @@ test('routes that reach a guarded path in less obvious ways', async () => {
         [[rewrite('/u/{a}', { path: '/{a}/{request.header.X-Page}' })], /u\/admin with a chosen/],
         [[rewrite('/u', { path: '/pages/{request.query.page}' }), rewrite('/v/**', { path: '/{request.host}/{*}' })]],
         [[rewrite('/u/**', { prefix: '/Admin' })], /app.test\/u\S* reaches/],
-        [['paths: [/admin/upload]'], /dgate.yaml:4.*GET app.test\/admin\/upload gets 403/],
+        [['paths: [/admin/upload]'], /route default\/r0: GET app.test\/admin\/upload gets 403/],
     ]) {
         const file = withRoutes(...routes);
         const { status, output } = await run(file + SERVER, 'check', '--strict');

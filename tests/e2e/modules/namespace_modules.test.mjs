@@ -37,7 +37,7 @@ after(() => gateway.remove());
 
 test('they guard every kind of route, from the write on and until they are removed', async () => {
     await gateway.put('collection', { name: 'keys', visibility: 'private' });
-    const locked = { auth: { credentials: 'keys', key: {} }, quota: { name: 'calls', limit: 1 } };
+    const locked = { auth: { credentials: 'keys', key: {}, optional: true }, quota: { name: 'calls', limit: 1 } };
     const routes = {
         proxied: [200, { service: 'echo' }],
         cached: [200, { service: 'echo', policies: { cache: { ttl: '1h' } } }],

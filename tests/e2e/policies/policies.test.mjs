@@ -89,7 +89,7 @@ test('apply preserves policies that a file omits, and rollback restores them', (
     assert.equal(await stored(gateway, 'route', 'default/r'), undefined);
 }));
 
-test('a route\'s section replaces its namespace\'s section as a whole', () => withService(async (gateway) => {
+test('only false ends the deny list of a namespace', () => withService(async (gateway) => {
     const deny = { deny: ['127.0.0.1'] };
     await gateway.put('route', route);
     await gateway.put('route', { ...route, name: 'open', paths: ['/open'], policies: { access: false } });
@@ -101,7 +101,7 @@ test('a route\'s section replaces its namespace\'s section as a whole', () => wi
     };
     assert.deepEqual(await statuses(), [200, 200, 200, 200]);
     await gateway.put('namespace', { name: 'default', policies: { access: deny } });
-    assert.deepEqual(await statuses(), [403, 200, 200, 403]);
+    assert.deepEqual(await statuses(), [403, 200, 403, 403]);
     await gateway.put('namespace', { name: 'default', policies: {} });
     assert.deepEqual(await statuses(), [200, 200, 200, 200]);
 }));

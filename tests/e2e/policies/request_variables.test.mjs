@@ -108,7 +108,7 @@ test('limitBy counts each value', () => withRoute(async ({ gateway, put, get }) 
     }
 
     await gateway.put('namespace', { name: 'default', rateLimits: { all: { windows: ['1/1h'], limitBy: '{request.query.v}' } } });
-    await gateway.put('route', { name: 'shared', paths: ['/s'], methods: ['GET'], service: 's', sharedLimits: ['all'] });
+    await gateway.put('route', { name: 'shared', paths: ['/s'], tags: ['public'], methods: ['GET'], service: 's', sharedLimits: ['all'] });
     assert.equal(await statuses(['/s?v=a+b'], ['/s?%76=%61%20b'], ['/s?v=c']), '200 429 200');
 
     for (const key of ['{id}', '{request.cookie.}', 'request.client', 'a{client}', '{client}{caller}', '{brace.open}']) await assert.rejects(limit(key), /one variable such as/);
