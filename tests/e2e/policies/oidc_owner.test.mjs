@@ -28,7 +28,7 @@ async function minutesOfLogin(gateway, path, headers) {
 }
 
 test('the access lists of other paths stop no login and no logout', async (t) => {
-    const gateway = await start(t, [{ paths: ['/**'], access: OFFICE }, ...many((i) => ({ paths: [`/admin${i}`], access: OFFICE })), { paths: ['/app'] }]);
+    const gateway = await start(t, [{ paths: ['/**'], access: OFFICE }, ...many((i) => ({ paths: [`/admin${i}`], access: OFFICE })), { paths: ['/app'], access: false }]);
     for (const page of ['/app', '/_login?to=/app']) {
         const session = await logIn(gateway, page);
         assert.deepEqual([(await gateway.proxy('/app', session)).status, (await gateway.proxy('/admin1', session)).status], [200, 403]);

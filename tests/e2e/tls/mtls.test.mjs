@@ -22,9 +22,9 @@ async function withClients(fn) {
         await withGateway({ workers: 1, proxy: { tls: { port: 0, cert_file: certFile, key_file: keyFile } } }, async (gateway) => {
             const port = await tlsPortOf(gateway);
             await gateway.put('service', { name: 's', urls: [url] });
-            await gateway.put('route', { name: 'r', paths: ['/*'], methods: ['*'], service: 's' });
+            await gateway.put('route', { name: 'r', paths: ['/*'], methods: ['*'], service: 's', tags: ['accept:mtls_bypass'] });
             await gateway.module('who', MODULE);
-            await gateway.put('route', { name: 'who', paths: ['/who'], methods: ['*'], modules: ['who'] });
+            await gateway.put('route', { name: 'who', paths: ['/who'], methods: ['*'], modules: ['who'], tags: ['accept:mtls_bypass'] });
             await gateway.put('domain', { name: 'closed', patterns: ['closed.example.test'], clientCa: clients.cert });
             await gateway.put('domain', { name: 'either', patterns: ['either.example.test'], clientCa: clients.cert, clientCert: 'optional' });
             await gateway.put('domain', { name: 'open', patterns: ['*'], priority: -1 });
