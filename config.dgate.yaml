@@ -13,7 +13,7 @@ limits:
 
 storage:
   type: file # or memory, which loses all data when the server stops
-  dir: .dgate/data # relative to the working directory
+  dir: .dgate/data # relative to this file
 
 proxy:
   host: 0.0.0.0

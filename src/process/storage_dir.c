@@ -14,6 +14,7 @@
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/base/now.h"
+#include "process/server_keys.h"
 #include "state/commit/format_floor.h"
 #include "state/commit/store_damage.h"
 #include "state/store/store_check.h"
@@ -96,8 +97,7 @@ void storage_dir_log_dgate1(const char *dir)
              path);
 }
 
-/* An inaccessible data file counts as existing. An empty one does only if it held a state. */
-static bool has_data(const char *dir)
+bool storage_dir_has_data(const char *dir)
 {
     char data[PATH_MAX];
     struct stat st;
@@ -114,9 +114,10 @@ static enum err_code check_records(const struct config *c, const char *path, str
     struct store *s = NULL;
     struct err ignored = {0};
     const size_t map_bytes = (size_t)c->limits.store_map_mb * 1024 * 1024;
-    if (!has_data(c->storage_dir) ||
+    if (!storage_dir_has_data(c->storage_dir) ||
         store_open(path, STORE_READ_ONLY, map_bytes, &s, &ignored) != ERR_OK)
         return ERR_OK;
+    (void)!server_keys_attach(c, s, &ignored); /* a missing key is reported later */
     const enum err_code rc = store_damage_check_store(s, e);
     store_close(s);
     return rc;
@@ -159,7 +160,7 @@ static enum err_code check_data(const struct config *c, const char *path, struct
                        "cluster.enabled, or replace the whole directory with a backup",
                        dir);
     }
-    if (!is_reloading && !has_data(dir)) /* a kill may leave the new file empty */
+    if (!is_reloading && !storage_dir_has_data(dir)) /* a kill may leave the new file empty */
         (void)store_marker_write(dir, STORE_MARKER_NEW);
     struct err damage = {0};
     if (store_check(dir, &damage) == ERR_OK && check_records(c, path, &damage) == ERR_OK)
@@ -212,13 +213,13 @@ enum err_code storage_dir_acquire(const struct config *c, struct storage_dir *re
 
 bool storage_dir_has_store(const struct config *c)
 {
-    return c->storage == CONFIG_STORAGE_FILE && has_data(c->storage_dir);
+    return c->storage == CONFIG_STORAGE_FILE && storage_dir_has_data(c->storage_dir);
 }
 
 enum err_code storage_dir_find_store(const char *dir, char **path, struct err *e)
 {
     int fd = -1;
-    if (!has_data(dir))
+    if (!storage_dir_has_data(dir))
         return err_set(e, ERR_NOT_FOUND, "there is no store in %s", dir);
     if (store_lock(dir, &fd, NULL) == ERR_OK) {
         const enum err_code rc = store_check(dir, e);

@@ -28,6 +28,10 @@ enum err_code storage_dir_create_quarantine(const char *dir, char out[PATH_MAX],
 /* Logs a warning with migration instructions if dir holds DGate 1 data. */
 void storage_dir_log_dgate1(const char *dir);
 
+/* Returns true if dir has a store. An inaccessible data file counts. An empty one does only if it
+ * held a state. */
+bool storage_dir_has_data(const char *dir);
+
 /* Returns true if the store that c names already exists. */
 bool storage_dir_has_store(const struct config *c);
 

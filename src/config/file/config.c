@@ -81,6 +81,7 @@ void config_destroy(struct config *c)
     json_decref(c->hidden_values);
     json_decref(c->origins);
     json_decref(c->local_ca);
+    free(c->storage_dir_as_written);
     free(c->file);
     free(c);
 }

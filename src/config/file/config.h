@@ -309,6 +309,7 @@ struct config {
 
     enum config_storage storage;
     char *storage_dir;
+    char *storage_dir_as_written; /* NULL: it is the same; children do not get it */
     bool keep_dev_data;
     struct {
         char *key_file; /* "": none */

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/base/mem.h"
@@ -70,4 +71,11 @@ bool file_join(char out[PATH_MAX], const char *dir, const char *name)
 bool file_resolve(char out[PATH_MAX], const char *dir, const char *name)
 {
     return file_join(out, name[0] == '/' ? "" : dir, name);
+}
+
+bool file_is_same(const char *a, const char *b)
+{
+    struct stat x;
+    struct stat y;
+    return stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_dev == y.st_dev && x.st_ino == y.st_ino;
 }

@@ -25,6 +25,9 @@ char *file_directory(const char *path);
 bool file_join(char out[PATH_MAX], const char *dir, const char *name)
     __attribute__((warn_unused_result));
 
+/* Returns true if both paths exist, and lead to the same file or directory. */
+bool file_is_same(const char *a, const char *b);
+
 /* Like file_join(), but an absolute name ignores dir. */
 bool file_resolve(char out[PATH_MAX], const char *dir, const char *name)
     __attribute__((warn_unused_result));

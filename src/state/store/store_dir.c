@@ -7,6 +7,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/base/file.h"
+#include "core/base/private_file.h"
+
 static enum err_code set_errno(struct err *e, const char *what, const char *dir)
 {
     int error = errno;
@@ -73,4 +76,13 @@ enum err_code store_dir_create(const char *dir, struct err *e)
             return code;
     }
     return create_level(path, e);
+}
+
+void store_dir_ignore(const char *dir, bool is_shared)
+{
+    const struct str own = STR("/*.mdb\n/*.pem\n/cluster*/\n/config-file\n/damaged-*/\n/"
+                               "discarded-*/\n/lock\n/stalled\n/store-*\n");
+    char path[PATH_MAX];
+    if (file_join(path, dir, ".gitignore") && access(path, F_OK) != 0)
+        (void)!private_file_write(path, is_shared ? own : STR("*\n"));
 }

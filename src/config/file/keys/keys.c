@@ -200,8 +200,9 @@ const struct keys_key keys_all[] = {
         .words = storages, .doc = "storage backend; memory loses all state when the server stops"),
     KEY("storage.dir", RESTART, KEYS_STRING, storage_dir, .default_text = ".dgate/data",
         .max = PATH_BYTES, .check = text_checks_dir,
-        .doc = "data directory for type file and for the shared state of pods, created if "
-               "missing; relative to the working directory"),
+        .doc =
+            "data directory for type file and for the shared state of pods, created if "
+            "missing; relative to this file, or to the working directory if this file is in /etc"),
     KEY("storage.encryption_key_file", LIVE, KEYS_STRING, encryption.key_file, .max = PATH_BYTES,
         .doc = "file with the keys for encryption at rest, one per line; the first one encrypts"),
     KEY("storage.encryption_key", LIVE, KEYS_STRING, encryption.keys, .max = KEYRING_TEXT_MAX,

@@ -15,6 +15,7 @@
 #include "config/file/load/legacy_cluster.h"
 #include "config/file/load/module_bundles.h"
 #include "config/file/load/sites_file.h"
+#include "config/file/load/storage_place.h"
 #include "config/file/load/tls_files.h"
 #include "config/file/load/top_level.h"
 #include "config/file/load/used_variables.h"
@@ -114,6 +115,7 @@ static struct config *build(json_t *tree, const char *path, struct report *r)
     legacy_keys_translate(tree, r);
     legacy_cluster_translate(tree, r);
     reader_read(tree, c, r);
+    storage_place_resolve(c);
     for (size_t i = 0; i < c->proxy.module_env.n; i++)
         (void)used_variables_read(c->proxy.module_env.v[i]);
     check_http3(c, r);

@@ -6,6 +6,7 @@
 #include "config/file/keys/keys.h"
 #include "config/file/reader.h"
 #include "config/model/fields/fields.h"
+#include "core/base/file.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
 #include "core/codec/json/json_hash.h"
@@ -55,6 +56,9 @@ enum err_code reloadable_merge(const struct config *running, const struct config
 {
     json_t *have = config_to_json(running);
     json_t *want = config_to_json(wanted);
+    if (file_is_same(running->storage_dir, wanted->storage_dir)) /* only its name has changed */
+        json_put_str(keys_map_of(json_object_get(want, "keys"), "storage.dir"), "dir",
+                     str_of(running->storage_dir));
     for (const struct keys_key *k = keys_all; k < keys_all + keys_count; k++) {
         if (k->reload == KEYS_RESTART)
             keep_running_value(json_object_get(have, "keys"), json_object_get(want, "keys"),

@@ -5,6 +5,7 @@
 #include "config/file/load/top_level.h"
 #include "core/codec/json/json_access.h"
 #include "process/storage_dir.h"
+#include "process/storage_owner.h"
 #include "programs/server/supervisor/dev_mode.h"
 #include "proxy/setup/http_setup.h"
 #include "state/store/store_marker.h"
@@ -40,6 +41,8 @@ enum err_code config_file_load(const char *flag, struct config **ret,
         dev_mode_apply(c);
     if (rc == ERR_OK)
         rc = http_setup_check_access_log(c, e);
+    if (rc == ERR_OK && dev_mode_owner() == 0)
+        rc = storage_owner_check(c, e);
     if (rc == ERR_OK)
         rc = check_ignored_lists(c, problems, e);
     if (rc == ERR_OK)

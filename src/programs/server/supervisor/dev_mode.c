@@ -15,7 +15,6 @@
 #include "core/base/file.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
-#include "core/base/private_file.h"
 #include "core/codec/destination.h"
 #include "state/store/store_dir.h"
 
@@ -189,8 +188,6 @@ static void choose_storage(struct config *c)
     }
     c->storage = CONFIG_STORAGE_FILE;
     set_text(&c->storage_dir, dir);
-    if (file_join(dir, c->storage_dir, ".gitignore")) /* the data includes secrets */
-        (void)!private_file_write(dir, STR("*\n"));
 }
 
 void dev_mode_apply(struct config *c)

@@ -38,6 +38,7 @@
 #include "process/launch_store.h"
 #include "process/sandbox/sandbox.h"
 #include "process/server_keys.h"
+#include "process/storage_owner.h"
 #include "programs/server/buffer_dir.h"
 #include "programs/server/offline/offline_mode.h"
 #include "programs/server/supervisor/config_reload.h"
@@ -443,6 +444,7 @@ static bool hold_store(struct supervisor *sv, struct err *e)
         return false;
     memcpy(fds, sv->files.fds, sizeof(sv->files.fds));
     sv->launch.store_files = &sv->files;
+    storage_owner_claim(sv->launch.config);
     return true;
 }
 
