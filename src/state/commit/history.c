@@ -184,12 +184,25 @@ static bool each_key(struct str wrote, history_fn fn, void *user)
     return true;
 }
 
+static bool is_well_formed(struct str wrote)
+{
+    struct ipc_reader in = {.rest = wrote};
+    (void)ipc_read_u64(&in);
+    while (!in.bad && in.rest.len > 0)
+        (void)ipc_read_bytes(&in);
+    return !in.bad;
+}
+
 void history_each(struct store_read *read, uint64_t revision, history_fn fn, void *user)
 {
     char key[WROTE_KEY_SIZE];
     struct str value = {0};
-    if (store_get(read, STORE_META, wrote_key(revision, key), &value))
+    if (!store_get(read, STORE_META, wrote_key(revision, key), &value))
+        return;
+    if (is_well_formed(value))
         (void)each_key(value, fn, user);
+    else
+        store_read_reject(read, STR("history"));
 }
 
 struct walk {

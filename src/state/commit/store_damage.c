@@ -7,9 +7,12 @@
 #include "state/commit/state_machine_op.h"
 #include "state/store/store_checksum.h"
 
+#define LOG_ENTRY "change log entry"
+
 struct scan {
     store_checksum_fn fn;
     void *user;
+    enum store_table table;
 };
 
 /* Tests only the syntax: an earlier release may have accepted what this one rejects. */
@@ -24,24 +27,41 @@ static bool report_malformed(void *user, struct str key, struct str value)
                               JSON_DECODE_ANY | JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, &error);
     if (json == NULL && json_error_code(&error) != json_error_stack_overflow &&
         json_error_code(&error) != json_error_null_byte_in_key)
-        s->fn(s->user, STORE_RESOURCES, key);
+        s->fn(s->user, s->table, key);
     json_decref(json);
+    return true;
+}
+
+static bool report_entry(void *user, struct str key, struct str value)
+{
+    const struct scan *s = user;
+    (void)value;
+    s->fn(s->user, s->table, key);
     return true;
 }
 
 static void each_damaged(struct store_read *r, store_checksum_fn fn, void *user)
 {
+    const bool decrypts = store_read_set_decrypting(r, false);
     if (!store_checksum_is_sealed(r))
         store_each(r, STORE_RESOURCES, STR(""), STR(""), report_malformed,
-                   &(struct scan){fn, user});
+                   &(struct scan){fn, user, STORE_RESOURCES});
     store_checksum_each_damaged(r, STORE_RESOURCES, fn, user);
     store_checksum_each_damaged(r, STORE_DOCUMENTS, fn, user);
+    store_each_malformed(r, STORE_ENTRIES, report_entry, &(struct scan){fn, user, STORE_ENTRIES});
+    store_each_malformed(r, STORE_LOG, report_entry, &(struct scan){fn, user, STORE_LOG});
+    (void)store_read_set_decrypting(r, decrypts);
+}
+
+static void report(void *user, enum store_table t, struct str key)
+{
+    store_checksum_report(user, t, t == STORE_LOG ? STR(LOG_ENTRY) : key);
 }
 
 enum err_code store_damage_check(struct store_read *r, struct err *e)
 {
     struct err first = {0};
-    each_damaged(r, store_checksum_report, &first);
+    each_damaged(r, report, &first);
     if (store_read_error(r, e) != ERR_OK)
         return ERR_IO;
     return first.code == ERR_OK ? ERR_OK : err_set(e, ERR_INVALID, "%s", first.msg);
@@ -75,6 +95,12 @@ static void drop(void *user, enum store_table t, struct str key)
     struct buf hash_key;
     struct err e = {0};
     const struct engine_op op = {.type = ENGINE_DELETE, .table = t, .key = key};
+    if (t ==
+        STORE_LOG) { /* the log is counted by its keys, and its readers skip what is not JSON */
+        (void)!store_put(d->machine.w, t, key, STR("damaged"), &e);
+        d->fn(LOG_ENTRY);
+        return;
+    }
     (void)!state_machine_op_write(&d->machine, &op, &e);
     buf_init(&hash_key, STORE_KEY_MAX);
     if (buf_add(&hash_key, STR("init\0")) && buf_add(&hash_key, key))

@@ -88,6 +88,7 @@ struct store_read {
     struct store *store;
     MDB_txn *txn; /* NULL after a failed renewal */
     bool decrypts;
+    bool verifies;
     struct err *error; /* of the first failed read; owned. NULL: none */
     struct err *sink;  /* may be NULL */
     struct {
@@ -515,8 +516,10 @@ enum err_code store_copy(struct store *s, const char *dir, struct err *e)
         (void)close(fd);
     if (rc == 0 && rename(temp_path, path) != 0)
         rc = errno;
-    if (rc == 0)
+    if (rc == 0) {
+        store_dir_ignore(dir, false);
         return store_dir_sync(dir, e);
+    }
     if (fd >= 0)
         (void)unlink(temp_path);
     return err_set(e, code_of(s, rc), "cannot copy store %s to %s: %s", s->dir, dir,
@@ -688,6 +691,19 @@ enum err_code store_read_end(struct store_read *r, struct err *e)
     return code;
 }
 
+void store_read_set_verifying(struct store_read *r)
+{
+    r->verifies = true;
+}
+
+void store_read_reject(struct store_read *r, struct str key)
+{
+    char label[STORE_CHECKSUM_LABEL_SIZE];
+    struct err e = {0};
+    (void)err_set(&e, ERR_IO, "the stored %s is damaged", store_checksum_label(key, label));
+    fail_read(r, &e);
+}
+
 void store_read_set_sink(struct store_read *r, struct err *sink)
 {
     r->sink = sink;
@@ -786,16 +802,29 @@ static bool decode(struct store_read *r, enum store_table t, struct str key, str
     return true;
 }
 
+/* Such damage concerns one record, and ends when that is replaced or leaves the history. */
+static bool is_altered(struct store_read *r, enum store_table t, struct str key, struct str value)
+{
+    if (t == STORE_META)
+        return store_payload_has_hole(value);
+    return r->verifies && t != STORE_ENTRIES && store_checksum_is_damaged(r, t, key);
+}
+
 static bool read_value(struct access *a, struct str *ret)
 {
     struct str value = a->cursor.value;
     int rc = store_cursor_check_value(&a->cursor);
-    if (rc == 0 && a->read != NULL && a->read->decrypts &&
-        !decode(a->read, a->table, a->cursor.key, &value))
-        rc = MDB_CORRUPTED;
-    if (rc == 0)
-        *ret = value;
-    return is_found(a, rc);
+    struct store_read *r = a->read;
+    if (rc == 0 && r != NULL && r->decrypts) {
+        if (!decode(r, a->table, a->cursor.key, &value))
+            rc = MDB_CORRUPTED;
+        else if (is_altered(r, a->table, a->cursor.key, value))
+            store_read_reject(r, a->cursor.key);
+    }
+    if (!is_found(a, rc) || has_failed(a))
+        return false;
+    *ret = value;
+    return true;
 }
 
 /* value may be NULL. */

@@ -111,6 +111,12 @@ enum err_code store_read_end(struct store_read *r, struct err *e)
  * harmless. r may be NULL. */
 void store_read_close(struct store_read *r);
 
+/* Makes each read of a resource or document compare its checksum (state/store/store_checksum.h). */
+void store_read_set_verifying(struct store_read *r);
+
+/* Fails the snapshot, because the caller has found the value of that key damaged. */
+void store_read_reject(struct store_read *r, struct str key);
+
 /* Makes a failing read copy its error to sink, which must outlive the reads. */
 void store_read_set_sink(struct store_read *r, struct err *sink);
 

@@ -114,19 +114,35 @@ static size_t offset_of(const struct store_cursor_map *map, const char *p)
     return (uintptr_t)p - (uintptr_t)map->base;
 }
 
-static bool has_node(const char *page, size_t node)
+/* Returns true if a step to another page can end at the node that is listed at that offset. A
+ * damaged page may point to any node nearby. */
+static bool can_enter_at(const struct page_header *head, size_t at, MDB_cursor_op op)
 {
-    const size_t end = header_at(page).lower;
-    for (size_t at = sizeof(struct page_header); at < end; at += sizeof(uint16_t)) {
-        uint16_t listed = 0;
-        memcpy(&listed, page + at, sizeof(listed));
-        if (listed == node)
-            return true;
-    }
-    return false;
+    if (op == MDB_FIRST || op == MDB_NEXT)
+        return at == sizeof(*head);
+    return op == MDB_SET_RANGE || at + sizeof(uint16_t) == head->lower;
 }
 
-static bool is_on_intact_leaf(struct store_cursor *c)
+/* Checks all nodes, because a damaged sector also cuts off the key or the value before it. */
+static bool has_node(const char *page, size_t size, size_t node, MDB_cursor_op op)
+{
+    const struct page_header head = header_at(page);
+    bool is_listed = false;
+    for (size_t at = sizeof(head); at < head.lower; at += sizeof(uint16_t)) {
+        uint16_t listed = 0;
+        struct node_header n;
+        memcpy(&listed, page + at, sizeof(listed));
+        if (listed < head.upper || listed + sizeof(n) > size)
+            return false;
+        memcpy(&n, page + listed, sizeof(n));
+        if (n.key_len == 0 || n.key_len > STORE_KEY_MAX || n.flags > NODE_TABLE)
+            return false;
+        is_listed = is_listed || (listed == node && can_enter_at(&head, at, op));
+    }
+    return is_listed;
+}
+
+static bool is_on_intact_leaf(struct store_cursor *c, MDB_cursor_op op)
 {
     const size_t size = c->map->page_size;
     const size_t offset = offset_of(c->map, c->key.p);
@@ -138,13 +154,13 @@ static bool is_on_intact_leaf(struct store_cursor *c)
     const char *page = c->key.p - at;
     const struct page_header head = header_at(page);
     if (at < head.upper + sizeof(n) ||
-        (page != c->page &&
-         !(store_page_is(&head, offset / size, PAGE_LEAF, size) && has_node(page, at - sizeof(n)))))
+        (page != c->page && !(store_page_is(&head, offset / size, PAGE_LEAF, size) &&
+                              has_node(page, size, at - sizeof(n), op))))
         return false;
     c->page = page;
     memcpy(&n, c->key.p - sizeof(n), sizeof(n));
     c->is_large = n.flags == NODE_OVERFLOW;
-    return c->key.len > 0 && c->key.len <= STORE_KEY_MAX && n.flags <= NODE_TABLE &&
+    return c->key.len > 0 && c->key.len <= STORE_KEY_MAX &&
            at + c->key.len + (c->is_large ? sizeof(uint64_t) : c->value.len) <= size;
 }
 
@@ -166,7 +182,7 @@ static int take_step(void *user)
         return rc;
     c->key = (struct str){k.mv_data, k.mv_size};
     c->value = (struct str){v.mv_data, v.mv_size};
-    if (!is_on_intact_leaf(c))
+    if (!is_on_intact_leaf(c, s->op))
         return MDB_CORRUPTED;
     /* A write may have moved the previous key. */
     const bool is_misplaced = (s->op == MDB_SET_RANGE && str_cmp(c->key, s->key) < 0) ||
@@ -187,10 +203,13 @@ struct opening {
     MDB_dbi dbi;
 };
 
+/* The first call makes LMDB look the table up. A fault there loses no allocation. */
 static int open_lmdb(void *user)
 {
     const struct opening *o = user;
-    return mdb_cursor_open(o->cursor->txn, o->dbi, &o->cursor->lmdb);
+    MDB_stat stat;
+    const int rc = mdb_stat(o->cursor->txn, o->dbi, &stat);
+    return rc != 0 ? rc : mdb_cursor_open(o->cursor->txn, o->dbi, &o->cursor->lmdb);
 }
 
 int store_cursor_open(struct store_cursor *c, MDB_dbi dbi, const char *table)
@@ -231,17 +250,38 @@ int store_cursor_move(struct store_cursor *c, MDB_cursor_op op)
     return rc == MDB_NOTFOUND && (op == MDB_FIRST || op == MDB_LAST) ? confirm_empty(c) : rc;
 }
 
+/* Searches the current key from the root, since a damaged page may have pointed to it by chance.
+ * Returns MDB_NOTFOUND if next follows it; NULL: nothing. */
+static int confirm_neighbor(const struct store_cursor *of, const char *next)
+{
+    struct store_cursor c = {.map = of->map, .txn = of->txn};
+    int rc = store_cursor_open(&c, mdb_cursor_dbi(of->lmdb), of->table);
+    if (rc == 0)
+        rc = step(&c, MDB_SET_RANGE, of->key);
+    const bool is_reached = rc == 0 && c.key.p == of->key.p;
+    if (is_reached)
+        rc = step(&c, MDB_NEXT, STR(""));
+    store_cursor_close(&c);
+    return is_reached && (next != NULL ? rc == 0 && c.key.p == next : rc == MDB_NOTFOUND)
+               ? MDB_NOTFOUND
+               : MDB_CORRUPTED;
+}
+
 /* Moves to key, or else to the key before it. *has_next tells if a larger key exists. */
 static int search(struct store_cursor *c, struct str key, bool *has_next)
 {
     int rc = step(c, MDB_SET_RANGE, key);
     *has_next = rc == 0;
+    const char *next = *has_next ? c->key.p : NULL;
+    const char *next_page = *has_next ? c->page : NULL;
     if (rc == 0 ? str_eq(c->key, key) : rc != MDB_NOTFOUND)
         return rc;
     rc = store_cursor_move(c, *has_next ? MDB_PREV : MDB_LAST);
     if (rc != 0)
         return rc;
-    return str_cmp(c->key, key) < 0 ? MDB_NOTFOUND : MDB_CORRUPTED;
+    if (str_cmp(c->key, key) >= 0)
+        return MDB_CORRUPTED;
+    return c->page == next_page || c->is_write ? MDB_NOTFOUND : confirm_neighbor(c, next);
 }
 
 int store_cursor_find(struct store_cursor *c, struct str key)

@@ -39,6 +39,13 @@ bool store_payload_is_malformed(enum store_table t, struct str key, struct str v
     return !store_payload_split(t, key, value, true, &p) || keyring_id_of(p.bytes).len == 0;
 }
 
+bool store_payload_has_hole(struct str value)
+{
+    static const char HALF_SECTOR[256];
+    return value.len >= sizeof(HALF_SECTOR) &&
+           memmem(value.p, value.len, HALF_SECTOR, sizeof(HALF_SECTOR)) != NULL;
+}
+
 void store_payload_log_error(const struct store_payload *p, const struct err *e)
 {
     char label[STORE_KEY_MAX + 1] = "";

@@ -24,4 +24,7 @@ void store_payload_log_error(const struct store_payload *p, const struct err *e)
  * as it does where a block of the file was zeroed or overwritten. */
 bool store_payload_is_malformed(enum store_table t, struct str key, struct str value);
 
+/* The values in META are binary, but none has a long run of zeros. Returns true if value has one. */
+bool store_payload_has_hole(struct str value);
+
 #endif

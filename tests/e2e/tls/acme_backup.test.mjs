@@ -1,4 +1,4 @@
-// A backup with --acme lets a new gateway serve HTTPS without the CA.
+// A backup lets a new gateway serve HTTPS without the CA.
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -31,11 +31,12 @@ test('ACME certificates and accounts in a backup', (t) => withServers(async (ser
 
     const first = await start([key]);
     const issued = await serial(first);
-    assert.equal(JSON.parse(await run(first, 'backup -')).acme, undefined);
+    assert.equal((await first.admin('GET', '/api/v1/backup')).json.acme.length, 2);
+    assert.equal((await first.admin('GET', '/api/v1/backup?acme=false')).json.acme, undefined);
     assert.equal(JSON.parse(await run(first, 'cluster snapshot - --acme')).acme.length, 2);
     assert.match(await run(first, 'cluster compare --acme', 2), /only to snapshot/);
     assert.equal((await first.admin('GET', '/api/v1/backup?acme=yes')).status, 400);
-    await run(first, 'backup --acme b.json');
+    await run(first, 'backup b.json');
     assert.doesNotMatch(readFileSync(join(dir, 'b.json'), 'utf8'), /PRIVATE KEY/);
 
     acme.intercept = () => ({ status: 404 });

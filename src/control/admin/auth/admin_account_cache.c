@@ -40,6 +40,7 @@ struct admin_account_cache {
     } accounts;
     uint64_t users_revision;
     uint64_t tokens_revision;
+    bool has_failed; /* the last refresh */
 };
 
 struct admin_account_cache *admin_account_cache_create(struct store *store,
@@ -171,12 +172,13 @@ static void read_all(struct admin_account_cache *a, struct store_read *read)
     clear(&gone);
 }
 
-/* Keeps the cached accounts if the store cannot be read. */
+/* Keeps the cached accounts if there is no snapshot. */
 static void refresh(struct admin_account_cache *a)
 {
     struct store_read *read = NULL;
     struct err e = {0};
-    if (store_read_begin(a->store, &read, &e) != ERR_OK)
+    a->has_failed = store_read_begin(a->store, &read, &e) != ERR_OK;
+    if (a->has_failed)
         return;
     const uint64_t users = store_get_number(read, STR("range\0ruser\0\0"));
     const uint64_t tokens = store_get_number(read, STR("range\0rtoken\0\0"));
@@ -187,6 +189,7 @@ static void refresh(struct admin_account_cache *a)
     }
     if (store_read_end(read, NULL) != ERR_OK) { /* a revocation may be among the missing data */
         a->users_revision = UINT64_MAX;
+        a->has_failed = true;
         clear(a);
     }
 }
@@ -254,6 +257,11 @@ bool admin_account_cache_token_by_digest(struct admin_account_cache *a, struct s
         change_record_token_use(a->changes, digest, account->used_ms);
     }
     return true;
+}
+
+bool admin_account_cache_has_failed(const struct admin_account_cache *a)
+{
+    return a != NULL && a->has_failed;
 }
 
 uint64_t admin_account_cache_revision(struct admin_account_cache *a)

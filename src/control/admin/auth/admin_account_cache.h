@@ -51,4 +51,7 @@ int64_t admin_account_cache_last_use(struct admin_account_cache *a, struct str d
 enum { ADMIN_ACCOUNT_CACHE_DIGEST_SIZE = 65 };
 struct str admin_account_cache_digest(struct str token, char ret[ADMIN_ACCOUNT_CACHE_DIGEST_SIZE]);
 
+/* Returns true if the last lookup could not read the store. a may be NULL. */
+bool admin_account_cache_has_failed(const struct admin_account_cache *a);
+
 #endif

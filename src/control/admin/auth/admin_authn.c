@@ -218,6 +218,10 @@ bool admin_authn_identify(struct admin_request *rq, struct admin_sessions_info *
  * requests get another scheme. */
 static void reject(struct admin_request *rq, enum admin_code code, const char *why)
 {
+    if (admin_account_cache_has_failed(rq->admin->accounts)) {
+        admin_response_error(rq, ADMIN_CODE_UNAVAILABLE, "the stored accounts cannot be read");
+        return;
+    }
     const bool from_console =
         http_head_find_name(&rq->x->request->headers, STR(ADMIN_SESSIONS_HEADER)) != NULL;
     admin_response_unauthorized(rq, code,

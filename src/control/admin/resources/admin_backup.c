@@ -10,7 +10,7 @@
  * quotas. "history" is the tail of the change log, for information only. "digest" is the SHA-256 of
  * everything before it, so that a truncated or modified file restores nothing.
  *
- * "fileRecords" is described in state/change/apply/change_restored.h, and the optional "acme" in
+ * "fileRecords" is described in state/change/apply/change_restored.h, and "acme" in
  * change_acme.h beside it. "warnings" says what the backup lacks, if anything.
  *
  * The backup of an encrypted store has format 2 and an "encryptionKeyId"; see
@@ -38,6 +38,7 @@
 #include "state/change/apply/change_restored.h"
 #include "state/change/apply/change_storage.h"
 #include "state/change/apply/change_usage.h"
+#include "state/change/kv/kv_value.h"
 #include "state/change/stored_resource.h"
 #include "state/store/store.h"
 #include "state/store/store_checksum.h"
@@ -193,6 +194,16 @@ static bool on_log(void *user, struct str key, struct str value)
     return more;
 }
 
+/* Entries have no checksums, and their lists skip what they cannot parse. */
+static bool check_entry(void *read, struct str key, struct str value)
+{
+    json_t *json = json_text_parse(kv_value_json(value), NULL);
+    if (json == NULL)
+        store_read_reject(read, key);
+    json_decref(json);
+    return true;
+}
+
 static void write_state(struct admin_backup *b, struct store_read *read)
 {
     char time[NOW_RFC3339_SIZE];
@@ -214,6 +225,7 @@ static void write_state(struct admin_backup *b, struct store_read *read)
         b->text.len--; /* remove the closing brace */
     json_decref(head);
     add_resources(b, read);
+    store_each(read, STORE_ENTRIES, STR(""), STR(""), check_entry, read);
     if (b->error.code != ERR_OK)
         return;
     begin_list(b, "members");
@@ -286,10 +298,10 @@ static void on_done(void *user)
 
 void admin_backup_create(struct admin_request *rq)
 {
-    bool has_acme = false;
+    bool is_asked = false;
     if (!admin_authz_check_everywhere(rq, ROLES_ADMIN, "make a backup") ||
         !admin_request_allow_params(rq, ADMIN_REQUEST_BIT(ACME)) ||
-        !admin_request_flag(rq, ADMIN_REQUEST_ACME, &has_acme) || !admin_request_check_loaded(rq))
+        !admin_request_flag(rq, ADMIN_REQUEST_ACME, &is_asked) || !admin_request_check_loaded(rq))
         return;
     if (rq->admin->backup != NULL) {
         admin_response_error(rq, ADMIN_CODE_BUSY, "another backup is in progress: try again");
@@ -297,7 +309,7 @@ void admin_backup_create(struct admin_request *rq)
     }
     struct admin_backup *b = mem_alloc(sizeof(*b));
     b->rq = rq;
-    b->has_acme = has_acme;
+    b->has_acme = is_asked || admin_request_param(rq, ADMIN_REQUEST_ACME).len == 0;
     b->store = rq->admin->options.store;
     b->lacks_shared_state = rq->admin->options.shared.store != NULL;
     b->version = mem_strdup(rq->admin->version);

@@ -173,7 +173,8 @@ static bool check_shared_state(struct admin_request *rq, bool *ready)
 void admin_info_readyz(struct admin_request *rq)
 {
     const struct admin_options *o = &rq->admin->options;
-    bool ready = o->ready(o->user);
+    const bool is_damaged = o->store != NULL && store_is_damaged(o->store, NULL);
+    bool ready = o->ready(o->user) && !is_damaged;
     if (!check_shared_state(rq, &ready))
         return;
     json_t *status = cluster_status(rq);
@@ -181,6 +182,8 @@ void admin_info_readyz(struct admin_request *rq)
     struct http_headers extra = {.v = &state, .n = state.value.len > 0 ? 1 : 0, .cap = 1};
     json_t *response = json_pack("{s:s, s:b, s:s}", "status", ready ? "ok" : "not ready", "ready",
                                  (int)ready, "version", rq->admin->version);
+    if (is_damaged)
+        json_put(response, "problem", json_string("the store is damaged"));
     if (state.value.len > 0)
         json_put_shared(response, "can_write", json_object_get(status, "can_write"));
     admin_response_json(rq, ready ? 200 : 503, &extra, response);

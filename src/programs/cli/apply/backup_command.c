@@ -8,18 +8,16 @@
 #include "programs/cli/client/api_call.h"
 #include "programs/cli/term/diag.h"
 
-enum { ACME };
-
 const struct usage_option backup_command_acme = {
-    "--acme", NULL, NULL, "include ACME certificates and accounts in the backup"};
+    "--acme", NULL, NULL, "no effect: a backup has the ACME certificates and accounts"};
 
 static const struct usage USAGE = {
     .program = "dgate backup",
     .synopsis = "FILE",
     .summary = "save the full server state to a file",
-    .text =
-        "The backup includes documents, secrets, users and tokens, so only you can read the file. "
-        "Use - for standard output, and dgate restore to restore it. Requires the admin role.",
+    .text = "The backup includes documents, secrets, certificates, users and tokens, so only you "
+            "can read the file. A failed backup leaves the file as it was. "
+            "Use - for standard output, and dgate restore to restore it. Requires the admin role.",
     .options = &backup_command_acme,
     .option_count = 1,
 };
@@ -28,6 +26,10 @@ static enum exit_status save(const struct client_response *response, const char 
 {
     char why[128];
     const struct str text = buf_str(&response->text);
+    if (json_get_string(response->json, "digest") == NULL) { /* a backup ends with it */
+        diag_error("the response is not a complete backup, so nothing is written");
+        return EXIT_STATUS_FAILED;
+    }
     if (strcmp(path, "-") == 0) {
         if (fwrite(text.p, 1, text.len, stdout) == text.len && fflush(stdout) == 0)
             return EXIT_STATUS_OK;
@@ -57,8 +59,7 @@ enum exit_status backup_command_save(struct client *c, const char *path, const c
 
 static enum exit_status run(struct command_call *call)
 {
-    const char *path = command_has(call, ACME) ? "/api/v1/backup?acme=true" : "/api/v1/backup";
-    return backup_command_save(call->client, path, call->arguments.operands.v[0]);
+    return backup_command_save(call->client, BACKUP_COMMAND_PATH, call->arguments.operands.v[0]);
 }
 
 const struct command backup_command = {

@@ -4,6 +4,9 @@
 
 #include "programs/cli/client/command.h"
 
+/* UNTIL 0.4: 0.3.0 omits the certificates without the parameter. */
+#define BACKUP_COMMAND_PATH "/api/v1/backup?acme=true"
+
 /* Sends a GET for path and saves the response body in file. */
 enum exit_status backup_command_save(struct client *c, const char *path, const char *file);
 

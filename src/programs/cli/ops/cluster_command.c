@@ -18,7 +18,7 @@
 enum { ACME };
 enum { PATH_MAX_BYTES = 2048, POLL_INTERVAL_US = 250 * 1000, POLLS_MAX = 240, VERSION_SIZE = 128 };
 
-#define SNAPSHOT_PATH "/api/v1/backup?consistency=linearizable"
+#define SNAPSHOT_PATH BACKUP_COMMAND_PATH "&consistency=linearizable"
 
 static const struct usage USAGE = {
     .program = "dgate cluster",
@@ -236,8 +236,7 @@ static enum exit_status join(struct command_call *call)
 
 static enum exit_status snapshot(struct command_call *call)
 {
-    const char *path = command_has(call, ACME) ? SNAPSHOT_PATH "&acme=true" : SNAPSHOT_PATH;
-    return backup_command_save(call->client, path, call->arguments.operands.v[1]);
+    return backup_command_save(call->client, SNAPSHOT_PATH, call->arguments.operands.v[1]);
 }
 
 /* Prints the nodes that responded, and reports errors and differences. */

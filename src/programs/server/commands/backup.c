@@ -1,8 +1,11 @@
 #include "programs/server/commands/backup.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "config/file/keys/kubernetes_keys.h"
+#include "core/base/file.h"
+#include "process/server_keys.h"
 #include "process/storage_dir.h"
 #include "state/commit/store_damage.h"
 #include "state/replication/lineage.h"
@@ -32,6 +35,16 @@ static enum err_code read_info(const struct config *c, const char *dir, struct b
     return rc;
 }
 
+/* The store may have been damaged since it was checked. */
+static enum err_code check_copy(const char *dir, struct err *e)
+{
+    char path[PATH_MAX];
+    const enum err_code rc = store_check(dir, e);
+    if (rc != ERR_OK && file_join(path, dir, "data.mdb"))
+        (void)unlink(path);
+    return rc;
+}
+
 enum err_code backup_write(const struct config *c, const char *dir, struct backup_info *ret,
                            struct err *e)
 {
@@ -43,7 +56,12 @@ enum err_code backup_write(const struct config *c, const char *dir, struct backu
         return err_set(e, ERR_INVALID, "storage.type is memory: there is nothing to back up");
     enum err_code rc = storage_dir_open_store(c, &s, e);
     if (rc == ERR_OK)
+        rc = store_verify(s, e);
+    if (rc == ERR_OK) {
+        (void)!server_keys_attach(c, s,
+                                  e); /* a copy needs no key, but its check is better with it */
         rc = store_damage_check_store(s, e);
+    }
     if (rc == ERR_OK && c->cluster.enabled)
         rc = lineage_check_loaded(s, e);
     if (rc == ERR_OK)
@@ -52,7 +70,7 @@ enum err_code backup_write(const struct config *c, const char *dir, struct backu
         rc = store_copy(s, dir, e);
     store_close(s);
     if (rc == ERR_OK)
-        rc = store_check(dir, e);
+        rc = check_copy(dir, e);
     if (rc != ERR_OK)
         return rc;
     (void)store_marker_write(dir, STORE_MARKER_STANDALONE);

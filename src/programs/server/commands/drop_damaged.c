@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "process/server_keys.h"
 #include "process/storage_dir.h"
 #include "state/commit/store_damage.h"
 #include "state/store/store_check.h"
@@ -50,8 +51,10 @@ bool drop_damaged_run(const struct config *c)
         rc = store_check(dir, &e);
     if (rc == ERR_OK)
         rc = store_open(dir, STORE_READ_WRITE, map_bytes, &s, &e);
-    if (rc == ERR_OK)
+    if (rc == ERR_OK) {
+        (void)!server_keys_attach(c, s, &e); /* without its key, a ciphertext counts as intact */
         rc = drop(s, dir, &e);
+    }
     store_close(s);
     if (lock_fd >= 0)
         (void)close(lock_fd);

@@ -571,6 +571,7 @@ bool replica_state_sync(struct replica *r, const struct script_state_request *re
         (void)err_set(e, ERR_UNAVAILABLE, SCRIPT_STATE_NOT_LOADED);
     if (read == NULL)
         return false;
+    store_read_set_verifying(read);
     bool ok =
         state_reads_run(read, request->op, request->ns, request->module, request->args, out, e);
     if (store_read_end(read, NULL) == ERR_OK)
@@ -664,6 +665,7 @@ enum err_code replica_stored(struct replica *r, const struct model_ref *ref, str
     struct err e = {0};
     if (!open_store(r, &e) || store_read_begin(r->store, &read, &e) != ERR_OK)
         return ERR_UNAVAILABLE;
+    store_read_set_verifying(read);
     const bool found =
         stored_resource_get(read, ref, &value) && buf_add(out, store_value_json(value));
     if (store_read_end(read, NULL) != ERR_OK)

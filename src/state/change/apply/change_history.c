@@ -114,7 +114,11 @@ static void add(struct listed_entry *o, const struct model_ref *ref, struct str 
 static struct str value_at(struct store_read *read, struct str key, uint64_t revision)
 {
     struct str value = {0};
-    return history_get(read, key, revision, &value) ? store_value_json(value) : STR("");
+    const struct str text =
+        history_get(read, key, revision, &value) ? store_value_json(value) : STR("");
+    if (str_index(text, '\0', 0) < text.len) /* the store cannot tell text in META from binary */
+        store_read_reject(read, key);
+    return text;
 }
 
 static void on_change(void *user, const struct change_index_change *c)

@@ -167,6 +167,8 @@ static const struct summary *summary_of(struct change_index *index,
     struct summary *s = mem_alloc(sizeof(*s));
     *s = wanted;
     walk(source, (struct walk){.fn = add_change, .skipped = add_namespace, .user = s});
+    if (store_read_error(source->read, NULL) != ERR_OK)
+        s->id_hash = ~s->id_hash; /* it is incomplete, so no later lookup may match */
     if (s->names.n > 0) {
         s->names.v = mem_resize(s->names.v, s->names.n, sizeof(s->names.v[0]));
         s->names.cap = s->names.n;

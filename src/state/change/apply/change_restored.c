@@ -101,6 +101,8 @@ static bool on_record(void *user, struct str name, struct str value)
         return false;
     l->key = key;
     json_t *record = json_text_parse(value, NULL);
+    if (record == NULL)
+        store_read_reject(l->read, name);
     if (json_object_get(record, "id") == NULL &&
         (str_eq(slot, SLOT) || json_get_bool(record, "owned")))
         json_push_shared(l->records, json_object_get(record, "fields"));

@@ -140,6 +140,8 @@ static void recount(struct store_shares_owner *o, struct store_read *read, uint6
         }
         buf_finish(&prefix);
     }
+    if (store_read_error(read, NULL) != ERR_OK)
+        return;
     o->stored = c.bytes;
     o->recount_ns = began_ns + (now_mono_ns() - began_ns) * COUNT_REUSE_FACTOR;
 }

@@ -24,6 +24,7 @@ struct change_claims {
     /* The index and the stale keys reflect all changes up to here. A snapshot may be newer: the
      * store commits before the change is reported. */
     uint64_t revision;
+    bool is_partial; /* a read has failed */
 };
 
 struct change_claims *change_claims_create(void)
@@ -86,6 +87,8 @@ static bool add_stored(void *user, struct str key, struct str value)
 const struct host_index *change_claims_get(struct change_claims *c, struct store_read *read)
 {
     struct str value = {0};
+    if (c->is_partial && store_read_error(read, NULL) == ERR_OK)
+        clear(c);
     if (c->index == NULL) {
         c->index = host_index_create();
         c->revision = store_revision(read);
@@ -97,6 +100,7 @@ const struct host_index *change_claims_get(struct change_claims *c, struct store
             (void)add_stored(c->index, n->key, value);
         drop_stale(c, n);
     }
+    c->is_partial = store_read_error(read, NULL) != ERR_OK;
     return c->index;
 }
 
