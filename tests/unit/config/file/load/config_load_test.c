@@ -152,7 +152,8 @@ static void test_defaults(void **state)
         assert_string_equal(c->version, "v1");
         assert_int_equal(c->log_level, LOG_INFO);
         assert_int_equal(c->storage, CONFIG_STORAGE_FILE);
-        assert_string_equal(c->storage_dir, ".dgate/data");
+        assert_true(str_ends(str_of(c->storage_dir), STR(".dgate/data")));
+        assert_int_equal(c->storage_dir[0] == '/', texts[i] != NULL);
         assert_int_equal(c->proxy.hosts.n, 1);
         assert_string_equal(c->proxy.hosts.v[0], "0.0.0.0");
         assert_int_equal(c->proxy.port, 80);
@@ -209,7 +210,7 @@ static void test_values(void **state)
     assert_int_equal(c->tags.n, 2);
     assert_int_equal(c->workers, 2);
     assert_int_equal(c->storage, CONFIG_STORAGE_MEMORY);
-    assert_string_equal(c->storage_dir, "x/y");
+    assert_string_equal(c->storage_dir_as_written, "x/y");
     assert_string_equal(c->proxy.hosts.v[0], "::");
     assert_int_equal(c->proxy.port, 8080);
     assert_int_equal(c->proxy.console_log_level, LOG_DEBUG);
@@ -700,7 +701,7 @@ static void test_variables(void **state)
     assert_int_equal(c->proxy.port, 1234);
     assert_int_equal(c->admin.port, 1234);
     assert_int_equal(c->workers, 3);
-    assert_string_equal(c->storage_dir, "a${b}");
+    assert_string_equal(c->storage_dir_as_written, "a${b}");
     config_destroy(c);
 
     c = load_good("proxy:\n  init_resources:\n    secrets:\n"
