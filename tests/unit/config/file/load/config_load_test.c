@@ -716,7 +716,7 @@ static void test_variables(void **state)
                    "c.yaml:2: a[0].b: environment variable CONFIG_TEST_UNSET is not set");
     assert_int_equal(setenv("DG_DISABLE_ENV_PARSER", "yes", 1), 0);
     c = load_good("storage: {dir: \"${CONFIG_TEST_UNSET}\"}");
-    assert_string_equal(c->storage_dir, "${CONFIG_TEST_UNSET}");
+    assert_string_equal(c->storage_dir_as_written, "${CONFIG_TEST_UNSET}");
     config_destroy(c);
     assert_int_equal(unsetenv("DG_DISABLE_ENV_PARSER"), 0);
 }
