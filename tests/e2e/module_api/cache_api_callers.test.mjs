@@ -44,7 +44,7 @@ test('a response to a credential is shared only with permission', (t) => withGat
     await gateway.put('domain', { name: 'mtls', patterns: ['a.test'], clientCa: ca.cert });
     await gateway.put('domain', { name: 'open', patterns: ['*'], priority: -1 });
     const auths = { open: undefined, key: { credentials: 'keys', key: {} }, jwt: { jwt: { issuer: provider.url, audience: 'app' } }, oidc: { oidc: { issuer: provider.url, clientId: 'app' } }, module: { module: { name: 'who' } }, forward: { forward: { url: provider.url } } };
-    for (const [name, auth] of Object.entries(auths)) await gateway.put('route', { name, paths: [`/${name}`], modules: ['cache'], policies: { auth } });
+    for (const [name, auth] of Object.entries(auths)) await gateway.put('route', { name, paths: [`/${name}`], modules: ['cache'], policies: { auth }, tags: ['accept:mtls_bypass'] });
     const tlsUrl = `https://127.0.0.1:${await tlsPortOf(gateway)}/open`;
     const at = (path, headers) => [gateway.proxyUrl + path, { headers }];
     // [a request of that user, the outcome with the client's headers, the outcome with only its URL]

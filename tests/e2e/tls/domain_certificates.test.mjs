@@ -107,7 +107,7 @@ function issue(name, by, extension) {
 
 const withMtls = (fn) => withGateway(TLS, async (gateway) => {
     const port = await tlsPortOf(gateway);
-    await gateway.put('route', { name: 'r', paths: ['/'], methods: ['GET'], policies: { respond: { text: 'in' } } });
+    await gateway.put('route', { name: 'r', paths: ['/'], methods: ['GET'], policies: { respond: { text: 'in' } }, tags: ['accept:mtls_bypass'] });
     const status = (host, options) => request(`https://127.0.0.1:${port}/`, { servername: host, rejectUnauthorized: false, headers: { Host: host }, ...options })
         .then((response) => response.status, () => 'rejected');
     const put = (name, domain) => gateway.admin('PUT', `/api/v1/domain/${name}`, domain);

@@ -88,7 +88,7 @@ test('an intermediate CA admits only its own clients, and can be revoked', async
 test('a client without SNI is served only where the client certificate is optional', async () => {
     await withTls({}, async (gateway, port) => {
         await gateway.module('m', 'export const requestHandler = (ctx) => Response.json([ctx.request().clientCertificate, ctx.request().headers.get("Client-Cert") || null]);');
-        await gateway.put('route', { name: 'r', paths: ['/'], methods: ['GET'], modules: ['m'] });
+        await gateway.put('route', { name: 'r', paths: ['/'], methods: ['GET'], modules: ['m'], tags: ['accept:mtls_bypass'] });
         await gateway.put('domain', { name: 'optional', patterns: ['optional.test'], clientCa: ca.cert, clientCert: 'optional' });
         await gateway.put('domain', { name: 'required', patterns: ['required.test'], clientCa: ca.cert });
         assert.deepEqual((await get(port, 'optional.test', { servername: '', headers: { host: 'optional.test', 'client-cert': ':AA==:' } })).json, [null, null]);
