@@ -131,11 +131,16 @@ struct str admin_auth_config_client(const struct admin_auth_config *a, const str
 
 bool admin_auth_config_allows(const struct admin_auth_config *a, const struct exchange *x)
 {
-    struct ip_address client;
+    const struct http_headers *headers = &x->request->headers;
+    struct trusted_proxies_client trusted;
+    struct trusted_proxies_claims claims = {0};
     if (a->all_allowed)
         return true;
-    return ip_address_parse(admin_auth_config_client(a, x), &client) &&
-           ip_address_in_list(&client, &a->allowed);
+    const struct str client = admin_auth_config_client(a, x);
+    if (trusted_proxies_find_client(&a->proxies, str_of(x->peer.address), headers, &trusted) ||
+        a->depth <= 0)
+        trusted_proxies_find_claims(client, headers, trusted.hops, &claims);
+    return trusted_proxies_list_has_all(&a->allowed, client, &claims);
 }
 
 /* --- reading credentials --- */

@@ -17,7 +17,7 @@ void admin_auth_config_destroy(struct admin_auth_config *a);
 bool admin_auth_config_is_enabled(const struct admin_auth_config *a);
 
 /* Return the client address, which may come from X-Forwarded-For, and whether the allow list admits
- * it. */
+ * it and those for whom it forwards as an unlisted proxy. */
 struct str admin_auth_config_client(const struct admin_auth_config *a, const struct exchange *x);
 bool admin_auth_config_allows(const struct admin_auth_config *a, const struct exchange *x);
 

@@ -46,6 +46,11 @@ static void test_allow_list(void **state)
         {-1, "::2", {NULL}, 403},
         {-1, "", {NULL}, 403},
         {-1, "10.0.0.1", {"X-Forwarded-For: 127.0.0.1"}, 403},
+        {-1, "127.0.0.1", {"X-Forwarded-For: 1.1.1.1"}, 403},
+        {0, "127.0.0.1", {"X-Forwarded-For: 192.0.2.7, 1.1.1.1"}, 403},
+        {-1, "127.0.0.1", {"X-Forwarded-For: 1.1.1.1, 127.0.0.2"}, 403},
+        {-1, "127.0.0.1", {"X-Forwarded-For: unknown"}, 403},
+        {-1, "127.0.0.1", {"X-Forwarded-For: 192.0.2.7"}, 200},
         {0, "10.0.0.1", {"X-Forwarded-For: 127.0.0.1"}, 403},
         {1, "10.0.0.1", {NULL}, 403},
         {1, "127.0.0.1", {NULL}, 200},
@@ -79,6 +84,18 @@ static void test_allow_list(void **state)
     assert_string_equal(fixture_body(&f),
                         "{'error':'this address is not "
                         "allowed','status':403,'success':false,'code':'address_not_allowed'}");
+
+    struct model_strings proxies = list_of("10.0.0.1");
+    reopen(&f,
+           &(struct admin_auth_config_options){.allow_list = &list, .trusted_proxies = &proxies});
+    struct test_request forwarded = {
+        .target = "/healthz", .peer = "10.0.0.1", .headers = {"X-Forwarded-For: 127.0.0.2"}};
+    assert_int_equal(fixture_request(&f, &forwarded), 200);
+    forwarded = (struct test_request){.target = "/healthz",
+                                      .peer = "10.0.0.1",
+                                      .headers = {"X-Forwarded-For: 1.1.1.1, 127.0.0.2"}};
+    assert_int_equal(fixture_request(&f, &forwarded), 403);
+    list_free(&proxies);
 
     list_free(&list);
     list = list_of("nowhere");
