@@ -117,5 +117,7 @@ test('import turns the ConfigMap of ingress-nginx into chart values, and names e
         map('controller', { 'use-forwarded-headers': 'true', 'ssl-protocols': 'TLSv1.3', 'keep-alive': '0', 'proxy-body-size': 'x', 'proxy-buffer-size': '8k', 'block-cidrs': '', future: '1' }),
         map('tcp', { 22: 'git/shell:22' })),
     ['use-forwarded-headers lost', 'ssl-protocols guard', 'keep-alive lost', 'proxy-body-size lost', 'proxy-buffer-size unneeded', 'block-cidrs unneeded', 'future lost', '22 lost']);
+    const unlisted = await run('import --values -', documents(map('controller', { 'use-proxy-protocol': 'true' })));
+    assert.match(unlisted.stderr, /use-proxy-protocol.*: lost: proxyProtocol needs trustedProxies: set it to the ranges of your load balancers/);
     assert.equal((await run('import --values -', documents(map('a', data), map('b', data)))).status, 2);
 });

@@ -208,6 +208,19 @@ test("a handler's trusted proxies do not reach another handler or an address mat
     assert.deepEqual(resultOf({ match: [{ client_ip: { ranges: ['127.0.0.1'] } }], ...trusting }), [undefined, 1]);
 });
 
+test('a caching header that the source also sends with errors gets a note', () => {
+    const nginx = (header) => importText('nginx', `server { location / { add_header ${header}; ${PROXY} } }`);
+    const caddy = (value) => importText('caddy', caddyJson({ listen: [':80'], routes: [{ handle: [{ handler: 'headers', response: { set: { 'Cache-Control': [value] } } }, CADDY_PROXY] }] }));
+    const notedIn = ({ report }) => /errors do not get (\S+), so that no cache keeps them; byStatus can set it/.exec(report)?.[1];
+    assert.equal(notedIn(nginx('Cache-Control max-age=60 always')), 'Cache-Control');
+    assert.equal(notedIn(nginx('Expires "Thu, 31 Dec 2099 23:55:55 GMT" always')), 'Expires');
+    assert.equal(notedIn(caddy('public, max-age=60')), 'Cache-Control');
+    for (const header of ['Cache-Control max-age=60', 'Cache-Control max-age=0 always', 'Cache-Control "no-store, max-age=60" always', 'Expires "Thu, 01 Jan 1970 00:00:01 GMT" always']) {
+        assert.equal(notedIn(nginx(header)), undefined, header);
+    }
+    assert.equal(notedIn(caddy('no-cache')), undefined);
+});
+
 test('5,000 servers', async (t) => {
     const servers = Array.from({ length: 5000 }, (_, i) => `server { server_name s${i}.example.com; location / { ${PROXY} } }\n`);
     const { status, stdout } = await dgate(folderWith(t, { many: servers.join('') }), ['import', 'nginx', 'many'], { maxBuffer: 2 ** 24 });
