@@ -11,6 +11,7 @@ const TEXT_MAX = 32 * 1024;
 const ANNOTATIONS: Record<string, [allowed: string, isValid: (value: unknown) => boolean]> = {
     "x-reference": ['"secret" or "service"', (value) => value === "secret" || value === "service"],
     "x-buffers": ['"request", "response" or a list of them', (value) => [value].flat().every((side) => side === "request" || side === "response")],
+    "x-streams-large": ["a list of the option's values", Array.isArray],
     "x-since": ["an integer", Number.isInteger],
 };
 const DATA = ["default", "const", "enum", "examples"];

@@ -11,13 +11,14 @@ export const optionsSchema = {
     required: ["url"],
     properties: {
         url: { type: "string", pattern: "^https?://([\\w.-]+|\\[[0-9a-fA-F:.]+\\])(:\\d{1,5})?/?$", description: "the WAF's URL, without a path" },
-        mode: { type: "string", enum: ["block", "report"], default: "block", description: "`report` only logs and counts what `block` would reject" },
+        mode: { type: "string", enum: ["block", "report"], default: "block", "x-streams-large": ["report"], description: "`report` only logs and counts what `block` would reject" },
         inspectBody: { type: "boolean", default: true, "x-buffers": "request", description: "sends the body too; without it, the body streams to the upstream" },
         maxBodyBytes: { type: "integer", minimum: 1, default: 131072, description: "the largest body that the WAF gets" },
         otherBodies: {
             type: "string",
             enum: ["reject", "skip"],
             default: "reject",
+            "x-streams-large": ["skip"],
             description: "for a larger or compressed body: reject the request, or ask the WAF without the body",
         },
         timeoutMs: { type: "integer", minimum: 1, maximum: 25000, default: 2000, description: "how long to wait for the verdict" },
@@ -114,17 +115,28 @@ async function ask(ctx: Context<Options>, body: ArrayBuffer | null): Promise<Obj
     }
 }
 
+// Returns undefined for a body above the gateway's limit, which streams.
+function readBody(ctx: Context<Options>): ArrayBuffer | undefined {
+    try {
+        return ctx.request().readBody();
+    } catch (error) {
+        if (String(error).includes("body is not available")) return undefined;
+        throw error;
+    }
+}
+
 function inspect(ctx: Context<Options>): Promise<Objection> | Objection {
     const { options } = ctx;
     const request = ctx.request();
     // fetch() cannot send these, and failOpen must not admit them for that.
     if (/^(CONNECT|TRACE|TRACK)$/i.test(request.method)) return { verdict: "blocked", reason: `${request.method} cannot be inspected` };
-    const body = options.inspectBody ? request.readBody() : null;
-    if (body === null || body.byteLength === 0) return ask(ctx, null);
+    const body = options.inspectBody ? readBody(ctx) : null;
+    if (body === null || body?.byteLength === 0) return ask(ctx, null);
     const isCompressed = !/^(identity)?$/i.test(request.headers.values("Content-Encoding").join());
-    if (!isCompressed && body.byteLength <= options.maxBodyBytes) return ask(ctx, body);
+    if (!isCompressed && body !== undefined && body.byteLength <= options.maxBodyBytes) return ask(ctx, body);
     if (options.otherBodies === "skip") return ask(ctx, null);
     if (isCompressed) return { verdict: "body_compressed", reason: "the body has a Content-Encoding" };
+    if (body === undefined) return { verdict: "body_too_large", reason: "the body exceeds limits.module_body_max" };
     return { verdict: "body_too_large", reason: `the body has ${body.byteLength} bytes, and maxBodyBytes is ${options.maxBodyBytes}` };
 }
 

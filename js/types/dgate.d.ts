@@ -966,6 +966,8 @@ declare module "dgate" {
         "x-reference"?: "secret" | "service";
         /** Buffers that body: always at the root, and on an option while it is set. */
         "x-buffers"?: "request" | "response" | readonly ("request" | "response")[];
+        /** The values of this option with which a request body that is too large to buffer streams, instead of getting 413. */
+        "x-streams-large"?: readonly unknown[];
         /** In a built-in module: the store format that introduced the module or the option. */
         "x-since"?: number;
         /** The value in ctx.options if the route gives none. */

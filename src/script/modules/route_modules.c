@@ -441,7 +441,11 @@ static void init_body_need(struct route_modules *p, const struct model_module *c
                            size_t count)
 {
     bool only_reports = false;
+    bool streams_large = false;
     for (size_t i = 0; i < count; i++) {
+        streams_large |= p->modules[i].streams_large;
+        if (p->modules[i].streams_large)
+            continue;
         if (p->modules[i].reads_request && !p->modules[i].guesses_request)
             return;
         if (p->reads_request && may_use_buffer(modules[i]))
@@ -449,7 +453,7 @@ static void init_body_need(struct route_modules *p, const struct model_module *c
         only_reports |= compiled_flag(modules[i], "onlyReports");
     }
     if (p->reads_request)
-        p->body_need = SCRIPT_BODY_GUESSED;
+        p->body_need = streams_large ? SCRIPT_BODY_UNLESS_LARGE : SCRIPT_BODY_GUESSED;
     else if (only_reports)
         p->body_need = count == 1 ? SCRIPT_BODY_OPTIONAL : SCRIPT_BODY_OPTIONAL_IF_UNREAD;
     if (p->reads_request && only_reports) { /* the policy takes what the guess buffers */

@@ -87,6 +87,7 @@ void script_module_set_options(struct script_module *u, const struct model_modul
     json_decref(completed);
     u->reads_request = options_schema_buffers(schema, options, "request");
     u->reads_response = options_schema_buffers(schema, options, "response");
+    u->streams_large = u->reads_request && options_schema_streams_large(schema, options);
 }
 
 void script_module_finish(struct script_module *u)

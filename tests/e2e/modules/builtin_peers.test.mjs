@@ -144,6 +144,26 @@ test('the WAF gets the target that is forwarded', async () => {
     assert.deepEqual(seen, [`/raw${rest}`, `/normal/%3Cb/~?q='"<%zz>`].map((target) => [target, 'shop.test', '127.0.0.1']));
 });
 
+test('a body that is too large to buffer passes a WAF that reports or skips it, unless another module reads it', async () => {
+    respond = describeRequest;
+    await gateway.module('reader', 'export const requestModifier = (ctx) => void ctx.request().readBody();');
+    const waf = (options) => ({ name: 'dgate:waf', options: { url, ...options } });
+    const routes = { reports: [waf({ mode: 'report' })], skips: [waf({ otherBodies: 'skip' })], blocks: [waf()], reads: [waf({ mode: 'report' }), 'reader'] };
+    for (const [name, modules] of Object.entries(routes)) await gateway.put('route', { name, paths: [`/${name}`], service: 'peer', modules });
+    for (const headers of [{ 'Content-Length': LARGE.length }, { 'Transfer-Encoding': 'chunked' }]) {
+        for (const path of ['/reports', '/skips']) {
+            const [response] = await once(http.request(gateway.proxyUrl + path, { method: 'PUT', agent: false, headers }).end(LARGE), 'response');
+            assert.equal(JSON.parse(await bodyOf(response)).length, LARGE.length, path);
+        }
+    }
+    for (const path of ['/blocks', '/reads']) assert.equal((await gateway.proxy(path, { method: 'PUT', headers: { 'Content-Length': LARGE.length } })).status, 413, path);
+    const lengths = [];
+    respond = async (request, response) => response.end(void lengths.push((await bodyOf(request)).length));
+    await gateway.proxy('/skips', { method: 'PUT', headers: { 'Content-Type': 'application/grpc' }, body: 'small' });
+    assert.deepEqual(lengths, [5, 5]);
+    assert.match((await gateway.admin('GET', '/metrics')).text, /waf_requests_total\{.*route="reports".*verdict="body_too_large".*\} 2/);
+});
+
 test('a WAF that is down, slow or not HTTP admits nothing', async () => {
     await gateway.put('route', routeOf('down', 'dgate:waf', { url: `http://127.0.0.1:${await freePort()}` }, { service: 'echo' }));
     await gateway.put('route', routeOf('slow', 'dgate:waf', { url, timeoutMs: 50 }, { service: 'echo' }));

@@ -12,6 +12,7 @@ struct walk {
     char path[PATH_SIZE];
     const char *side;
     bool buffers;
+    bool streams_large;
     int format;
     options_schema_reference_fn reference;
     void *user;
@@ -97,6 +98,21 @@ bool options_schema_buffers(const json_t *schema, const json_t *options, const c
     walk(&w, schema, all);
     json_decref(all);
     return w.buffers;
+}
+
+static void find_streaming(struct walk *w, const json_t *schema, json_t *value)
+{
+    json_each (listed, json_object_get(schema, "x-streams-large"))
+        w->streams_large |= json_equal(listed, value) != 0;
+}
+
+bool options_schema_streams_large(const json_t *schema, const json_t *options)
+{
+    struct walk w = {.visit = find_streaming};
+    json_t *all = options_schema_complete(schema, options);
+    walk(&w, schema, all);
+    json_decref(all);
+    return w.streams_large;
 }
 
 static void raise_format(struct walk *w, const json_t *schema, json_t *value)

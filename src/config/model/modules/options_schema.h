@@ -19,6 +19,9 @@ const char *options_schema_find_unknown(const json_t *schema, const json_t *opti
 /* Returns true if "x-buffers" asks for the body of side: "request" or "response". */
 bool options_schema_buffers(const json_t *schema, const json_t *options, const char *side);
 
+/* Returns true if an option has a value that its "x-streams-large" lists. */
+bool options_schema_streams_large(const json_t *schema, const json_t *options);
+
 /* Returns the highest "x-since" of the schema and of the given options. */
 int options_schema_format(const json_t *schema, const json_t *options);
 

@@ -39,10 +39,10 @@ static bool wants_optional(const struct proxy_request *r, enum script_body_need 
            (length >= 0 || need == SCRIPT_BODY_OPTIONAL);
 }
 
-/* Returns true if nothing but a guess asks for the request body. */
-static bool is_guessed(const struct proxy_request *r)
+/* Returns true if the modules have that need, and no policy asks for the request body. */
+static bool needs_only(const struct proxy_request *r, enum script_body_need need)
 {
-    if (route_modules_body_need(r->program) != SCRIPT_BODY_GUESSED)
+    if (route_modules_body_need(r->program) != need)
         return false;
     const json_t *unread = route_modules_unread_types(r->program);
     return unread == NULL ||
@@ -56,7 +56,7 @@ bool module_buffer_wants_request(const struct proxy_request *r)
         return false;
     const json_t *unread = route_modules_unread_types(r->program);
     if (route_modules_reads_request_body(r->program))
-        return r->grpc.kind == GRPC_NONE || !is_guessed(r);
+        return r->grpc.kind == GRPC_NONE || !needs_only(r, SCRIPT_BODY_GUESSED);
     if (unread == NULL)
         return false;
     const enum script_body_need need = route_modules_body_need(r->program);
@@ -68,7 +68,7 @@ bool module_buffer_wants_request(const struct proxy_request *r)
 /* A guess may be right, so it gives way only where the request would fail. */
 static bool may_skip_request(const struct proxy_request *r)
 {
-    if (is_guessed(r))
+    if (needs_only(r, SCRIPT_BODY_GUESSED))
         return r->upload.credit == 0 && (!r->modules->awaits_memory || r->timer_fired);
     const enum script_body_need need = route_modules_body_need(r->program);
     return need == SCRIPT_BODY_OPTIONAL || (need == SCRIPT_BODY_OPTIONAL_IF_UNREAD &&
@@ -135,7 +135,8 @@ enum proxy_action module_buffer_request(struct proxy_request *r)
 {
     struct proxy_upload *u = &r->upload;
     const struct body_growth body = describe(r, &u->buffer, r->down->request);
-    if (!u->over_limit && is_too_large(&body) && may_skip_request(r))
+    if (!u->over_limit && is_too_large(&body) &&
+        (may_skip_request(r) || needs_only(r, SCRIPT_BODY_UNLESS_LARGE)))
         return skip_request(r);
     if (u->over_limit || is_too_large(&body))
         return fail_too_large(r, PROXY_CODE_MODULE_BODY_TOO_LARGE,
