@@ -223,3 +223,19 @@ test('a file that is not a backup is reported as such', async () => {
         }
     });
 });
+
+test('fencing tokens increase across a restore, also beyond those that came after the backup', async () => {
+    await withGateway({ workers: 1 }, async (lost) => {
+        await lost.module('locks', `import { lock } from 'dgate/storage';
+            export const requestHandler = async (ctx) => { const held = await lock('job'); await held.release(); ctx.response().json(held.token); };`);
+        await lost.put('route', { name: 'locks', paths: ['/lock'], modules: ['locks'] });
+        const tokens = [(await lost.proxy('/lock')).json];
+        const backup = (await lost.admin('GET', '/api/v1/backup')).json;
+        await withGateway({ workers: 1 }, async (fresh) => {
+            for (let i = 0; i < 3; i++) tokens.push((await lost.proxy('/lock')).json);
+            assert.equal((await fresh.admin('POST', '/api/v1/restore', { file: backup })).status, 200);
+            tokens.push((await fresh.proxy('/lock')).json);
+        });
+        assert.ok(tokens.every((each, i) => Number.isSafeInteger(each) && each > (tokens[i - 1] ?? 0)), tokens.join());
+    });
+});

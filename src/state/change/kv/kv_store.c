@@ -23,6 +23,7 @@
 #include "state/change/change_log.h"
 #include "state/change/change_neighbors.h"
 #include "state/change/kv/change_idempotency.h"
+#include "state/change/kv/fencing_token.h"
 #include "state/change/kv/kv_apply.h"
 #include "state/change/kv/kv_expiry.h"
 #include "state/change/kv/kv_usage.h"
@@ -44,6 +45,7 @@ struct kv_store {
     struct kv_expiry *sweep;
     struct fair_pool pending; /* calls, by namespace */
     uint64_t proposed_bytes;  /* of values that are not in the store yet */
+    int64_t loaded_ms;        /* wall time of the start, or of the store's last reset */
 };
 
 struct call {
@@ -71,13 +73,15 @@ struct slot {
     struct loop_task begin;
     struct proposal sending;
     uint32_t conflicts;
+    int64_t begun_ms; /* wall time */
 
     /* State of the batch: */
-    bool is_current; /* the store has all writes from before its calls */
-    bool stored;     /* the entry is stored, even if expired */
-    struct engine_guard guards[2];
-    struct engine_op op;
-    struct buf value; /* of op */
+    bool is_current;               /* the store has all writes from before its calls */
+    bool stored;                   /* the entry is stored, even if expired */
+    struct engine_guard guards[3]; /* the namespace's, the entry's, the token's */
+    struct engine_op ops[2];       /* the entry's, the token's */
+    struct buf value;              /* of the entry */
+    struct fencing_token token;
     struct engine_proposal proposal;
     char id[CHANGE_LOG_ID_SIZE];
     int64_t entries_delta; /* change of the namespace's usage, if committed */
@@ -127,6 +131,7 @@ static void slot_free(struct slot *t)
     buf_finish(&t->key);
     buf_finish(&t->ns_key);
     buf_finish(&t->value);
+    fencing_token_finish(&t->token);
     free(t);
 }
 
@@ -224,13 +229,13 @@ static void plan(struct slot *t, const struct kv_apply_state *a)
                 !kv_value_write(&t->value, a->content.expires_ms, buf_str(&json))))
         abort();
     buf_finish(&json);
-    t->op = (struct engine_op){.type = put ? ENGINE_PUT : ENGINE_DELETE,
-                               .table = STORE_ENTRIES,
-                               .key = buf_str(&t->key),
-                               .value = put ? buf_str(&t->value) : STR("")};
+    t->ops[0] = (struct engine_op){.type = put ? ENGINE_PUT : ENGINE_DELETE,
+                                   .table = STORE_ENTRIES,
+                                   .key = buf_str(&t->key),
+                                   .value = put ? buf_str(&t->value) : STR("")};
     change_log_new_id(t->id);
     t->proposal = (struct engine_proposal){
-        .id = str_of(t->id), .ops = &t->op, .op_count = 1, .guards = t->guards, .guard_count = 2};
+        .id = str_of(t->id), .ops = t->ops, .op_count = 1, .guards = t->guards, .guard_count = 2};
     const int64_t after = put ? (int64_t)(slot_name(t).len + a->content.json_len) : 0;
     t->entries_delta = (put ? 1 : 0) - (t->stored ? 1 : 0);
     t->bytes_delta = after - a->stored_len;
@@ -303,6 +308,15 @@ static void apply_calls(struct slot *t, struct kv_apply_state *a)
     }
 }
 
+/* Extends the proposal of a batch that acquires a lock. */
+static void plan_token(struct slot *t, struct store_read *read)
+{
+    fencing_token_plan(&t->token, read, t->owner->engine, t->owner->loaded_ms, t->begun_ms);
+    t->guards[t->proposal.guard_count++] = t->token.guard;
+    if (t->token.raises)
+        t->ops[t->proposal.op_count++] = t->token.op;
+}
+
 /* Applies the batch to the stored entry. Returns true if the result must be proposed. */
 static bool apply_batch(struct slot *t, struct store_read *read)
 {
@@ -323,6 +337,8 @@ static bool apply_batch(struct slot *t, struct store_read *read)
     const bool must_write = a.content.changed && (a.content.value != NULL || t->stored);
     if (must_write)
         plan(t, &a);
+    if (must_write && has_lock(container_of(t->batch.head.prev, struct call, node)))
+        plan_token(t, read);
     json_decref(a.content.value);
     return must_write;
 }
@@ -363,6 +379,7 @@ static void begin(struct slot *t)
     struct ilist_node *n = NULL;
     for (size_t i = 0; i < BATCH_MAX && (n = ilist_pop(&t->waiting)) != NULL; i++)
         ilist_push(&t->batch, n);
+    t->begun_ms = now_wall_ms();
     try_batch(t);
 }
 
@@ -378,7 +395,7 @@ static void committed(struct slot *t, uint64_t revision)
     ilist_for_each (n, &t->batch) {
         struct call *c = container_of(n, struct call, node);
         if (has_lock(c))
-            c->result = json_integer((json_int_t)revision);
+            c->result = json_integer((json_int_t)revision + t->token.offset);
     }
     t->entries_delta = 0;
     t->bytes_delta = 0;
@@ -416,7 +433,7 @@ static void give_up(struct slot *t)
 static void on_proposed(void *user, const struct engine_result *result)
 {
     struct slot *t = user;
-    t->owner->proposed_bytes -= t->op.value.len;
+    t->owner->proposed_bytes -= t->ops[0].value.len;
     if (result->outcome == ENGINE_COMMITTED)
         committed(t, result->revision);
     else if (result->outcome == ENGINE_CONFLICT)
@@ -429,7 +446,7 @@ static void on_proposed(void *user, const struct engine_result *result)
 
 static void propose(struct slot *t)
 {
-    t->owner->proposed_bytes += t->op.value.len;
+    t->owner->proposed_bytes += t->ops[0].value.len;
     proposal_send(&t->sending, &t->proposal, on_proposed, t);
 }
 
@@ -455,6 +472,7 @@ struct kv_store *kv_store_create(struct loop *loop, struct store *store, struct 
     fair_pool_init(&s->pending, s->options.pending_max);
     kv_usage_init(&s->usages);
     s->clock = read_clock(store);
+    s->loaded_ms = now_wall_ms();
     const struct kv_expiry_options sweep = {
         .store = store, .engine = engine, .usages = &s->usages, .clock = s->clock};
     s->sweep = kv_expiry_create(loop, &sweep);
@@ -507,6 +525,7 @@ void kv_store_on_applied(struct kv_store *s, const struct engine_applied *applie
 {
     struct str name = {0};
     if (applied->reset) {
+        s->loaded_ms = now_wall_ms();
         kv_usage_clear(&s->usages);
         kv_store_schedule_expiry(s, 0);
     }

@@ -51,7 +51,7 @@ struct kv_store_request {
     const json_t *expected;
     double by;
     uint64_t ttl_ms; /* 0: no expiry */
-    /* COMPARE returns the change's revision, a fencing token, instead of true */
+    /* COMPARE returns a fencing token (fencing_token.h) instead of true */
     bool wants_fencing_token;
 };
 

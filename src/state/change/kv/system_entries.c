@@ -32,6 +32,7 @@ static const char *const prefixes[] = {
     [SYSTEM_ENTRIES_CANARY] = "canary ",
     [SYSTEM_ENTRIES_QUOTA_WRITER] = "writer ",
     [SYSTEM_ENTRIES_WATCHED_FILES] = "watched ",
+    [SYSTEM_ENTRIES_FENCING] = "fencing ",
 };
 
 bool system_entries_key(struct buf *out, enum system_entries_kind kind, struct str name)

@@ -56,6 +56,8 @@ enum system_entries_kind { /* Name -> value of each kind: */
                            SYSTEM_ENTRIES_QUOTA_WRITER,
                            /* see control/file_sync/init_files.c */
                            SYSTEM_ENTRIES_WATCHED_FILES,
+                           /* "" -> {"offset": n}; see fencing_token.h */
+                           SYSTEM_ENTRIES_FENCING,
 };
 
 /* Returns the value, or NULL if it is absent or expired. revision may be NULL; it gets 0 if nothing

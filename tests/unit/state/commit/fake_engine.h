@@ -27,6 +27,7 @@ struct fake_engine {
     unsigned unknown_lookups;   /* lookups that return UNKNOWN */
     unsigned rejections;        /* REJECTED (NO_SPACE) without calling inner */
     bool twice;                 /* duplicate every proposal and notification */
+    uint64_t oldest_format;     /* as in engine_status */
     size_t proposals;
     size_t lookups;
     size_t held; /* undelivered results */
@@ -139,6 +140,7 @@ static inline void fake_engine_status(const struct engine *g, struct engine_stat
     engine_status_get(f->inner, ret);
     ret->kind = "fake";
     ret->pending = f->held;
+    ret->oldest_format = f->oldest_format;
 }
 
 /* Delivers the delayed results after the inner commit engine has closed. */

@@ -345,6 +345,66 @@ static void test_expiry_when_the_wall_clock_is_set(void **state)
     set_clock_ahead_s = 0;
 }
 
+static void begin_lock(struct call_result *a, const char *key)
+{
+    const struct kv_store_request q = {.command = KV_STORE_COMPARE,
+                                       .ns = STR("default"),
+                                       .key = str_of(key),
+                                       .value = json_true(),
+                                       .wants_fencing_token = true};
+    *a = (struct call_result){0};
+    kv_store_submit(world.entries, &q, on_done, a);
+}
+
+static int64_t token_of(const struct call_result *a)
+{
+    until(a->calls > 0);
+    assert_int_equal(a->code, ERR_OK);
+    return strtoll(a->text, NULL, 10);
+}
+
+static int64_t next_token(void)
+{
+    begin_lock(&results[0], "lock");
+    const int64_t token = token_of(&results[0]);
+    assert_gives("true", KV_STORE_DELETE, "lock", NULL, NULL, 0);
+    return token;
+}
+
+static void test_fencing_tokens(void **state)
+{
+    (void)state;
+    world.fake->oldest_format = 16; /* an older node would continue with its revision */
+    assert_in_range(next_token(), 1, 10);
+    world.fake->oldest_format = 0;
+
+    /* All want to raise the offset, and none runs out of retries. */
+    static const char *const keys[] = {"a", "b", "c", "d", "e", "f"};
+    int64_t now_us = now_wall_ms() * 1000;
+    for (size_t i = 0; i < ARRAY_LEN(keys); i++)
+        begin_lock(&results[i], keys[i]);
+    for (size_t i = 0; i < ARRAY_LEN(keys); i++)
+        assert_true(token_of(&results[i]) > now_us);
+
+    set_clock_ahead_s = 3600;
+    now_us = now_wall_ms() * 1000;
+    const int64_t ahead = next_token();
+    assert_true(ahead > now_us);
+    set_clock_ahead_s = 0;
+    assert_true(next_token() > ahead);
+}
+
+/* The store may be a copy, whose original has issued later tokens. */
+static void test_fencing_tokens_after_a_start(void **state)
+{
+    (void)state;
+    const int64_t then_us = next_token() + 5000;
+    until(now_wall_ms() * 1000 > then_us);
+    kv_store_destroy(world.entries);
+    world.entries = kv_store_create(loop, world.store, &world.fake->engine, &OPTIONS);
+    assert_true(next_token() > then_us);
+}
+
 static void on_changed(void *user, const struct change_result *result)
 {
     struct call_result *a = user;
@@ -452,6 +512,8 @@ int main(void)
         T(test_limits),
         T(test_expiry),
         T(test_expiry_when_the_wall_clock_is_set),
+        T(test_fencing_tokens),
+        T(test_fencing_tokens_after_a_start),
         T(test_deleted_with_the_namespace),
         T(test_not_in_the_log),
         T(test_shutting_down),
