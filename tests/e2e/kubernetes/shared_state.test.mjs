@@ -1,13 +1,13 @@
 // Pods that share state through an external etcd.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { driveChromium, missing } from '../lib/chromium.mjs';
 import { cli } from '../lib/cli.mjs';
 import { close, openConsole } from '../lib/console.mjs';
 import { filesWith, newKey } from '../lib/encryption.mjs';
-import { freePort, Gateway, request, temporaryDirectory, until } from '../lib/gateway.mjs';
+import { freePort, request, temporaryDirectory, until } from '../lib/gateway.mjs';
 import { filter, moduleObject, policy } from '../lib/ingress.mjs';
 import { gateway, httpRoute, MockCluster, namespace, secret, verdict } from '../lib/kubernetes.mjs';
 import { logIn, MockProvider } from '../lib/mock_provider.mjs';
@@ -104,13 +104,16 @@ test('admin.read_only covers the shared state too', async () => {
     await pod.remove();
 });
 
-test('a backup says that it lacks the shared state', async (t) => {
-    const { stdout, stderr } = await cli(pods[0].adminUrl, 'backup -');
-    assert.match(stderr, /warning: the backup is incomplete: it lacks the pods' shared state/);
-    const server = await new Gateway({ workers: 1 }).start();
-    t.after(() => server.remove());
-    const plan = await server.admin('POST', '/api/v1/restore', { file: JSON.parse(stdout), dryRun: true });
-    assert.doesNotMatch(plan.text, /"path":"warnings"|digest/);
+test('a backup fails, because it would lack the shared state, and keeps the old file', async () => {
+    const file = `${pods[0].dir}/backup.json`;
+    writeFileSync(file, 'old');
+    for (const command of [['backup'], ['cluster', 'snapshot']]) {
+        const { status, stderr } = await cli(pods[0].adminUrl, [...command, file]);
+        assert.equal(status, 1);
+        assert.match(stderr, /would lack the pods' shared state: back up etcd or its volumes/);
+    }
+    assert.equal(readFileSync(file, 'utf8'), 'old');
+    assert.match((await cli(pods[0].adminUrl, 'export')).stdout, /HTTPRoute\/shop\/kv/);
 });
 
 test('a lock excludes the other pods', async () => {

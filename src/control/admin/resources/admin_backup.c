@@ -11,7 +11,7 @@
  * everything before it, so that a truncated or modified file restores nothing.
  *
  * "fileRecords" is described in state/change/apply/change_restored.h, and "acme" in
- * change_acme.h beside it. "warnings" says what the backup lacks, if anything.
+ * change_acme.h beside it.
  *
  * The backup of an encrypted store has format 2 and an "encryptionKeyId"; see
  * admin_backup_secrets.h. */
@@ -61,7 +61,6 @@ void admin_backup_digest(struct str text, char ret[ADMIN_BACKUP_DIGEST_SIZE])
 struct admin_backup {
     struct admin_request *rq;
     struct store *store;
-    bool lacks_shared_state;
     bool has_acme;
     char *version;
     const char *compiler;
@@ -215,12 +214,6 @@ static void write_state(struct admin_backup *b, struct store_read *read)
                   b->key != NULL ? ADMIN_BACKUP_FORMAT_ENCRYPTED : ADMIN_BACKUP_FORMAT, "version",
                   b->version, "revision", (json_int_t)store_revision(read), "time", time,
                   "encryptionKeyId", b->key != NULL ? b->key->id.text : NULL);
-    if (b->lacks_shared_state) {
-        json_put(head, "warnings",
-                 json_pack("[s]",
-                           "the backup is incomplete: it lacks the pods' shared state (module "
-                           "storage, quota counts and sessions); back up etcd or its volumes"));
-    }
     if (check_fits(b, json_text_write(&b->text, head)))
         b->text.len--; /* remove the closing brace */
     json_decref(head);
@@ -303,6 +296,13 @@ void admin_backup_create(struct admin_request *rq)
         !admin_request_allow_params(rq, ADMIN_REQUEST_BIT(ACME)) ||
         !admin_request_flag(rq, ADMIN_REQUEST_ACME, &is_asked) || !admin_request_check_loaded(rq))
         return;
+    if (rq->admin->options.shared.store != NULL) { /* pods could not restore it either */
+        admin_response_error(rq, ADMIN_CODE_INVALID_REQUEST,
+                             "a backup would lack the pods' shared state: back up etcd or its "
+                             "volumes, and the Secret with the encryption key; dgate export "
+                             "prints the resources");
+        return;
+    }
     if (rq->admin->backup != NULL) {
         admin_response_error(rq, ADMIN_CODE_BUSY, "another backup is in progress: try again");
         return;
@@ -311,7 +311,6 @@ void admin_backup_create(struct admin_request *rq)
     b->rq = rq;
     b->has_acme = is_asked || admin_request_param(rq, ADMIN_REQUEST_ACME).len == 0;
     b->store = rq->admin->options.store;
-    b->lacks_shared_state = rq->admin->options.shared.store != NULL;
     b->version = mem_strdup(rq->admin->version);
     b->compiler = change_compiler(rq->admin->options.changes);
     buf_init(&b->text, ADMIN_BACKUP_TEXT_MAX);

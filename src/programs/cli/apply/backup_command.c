@@ -51,7 +51,7 @@ enum exit_status backup_command_save(struct client *c, const char *path, const c
     enum exit_status status = api_call_send(c, &get, &response);
     if (status == EXIT_STATUS_OK)
         status = save(&response, file);
-    if (status == EXIT_STATUS_OK)
+    if (status == EXIT_STATUS_OK) /* UNTIL 0.4: a pod of 0.3.0 says what its backup lacks */
         api_call_print_warnings(json_object_get(response.json, "warnings"));
     client_response_finish(&response);
     return status;
