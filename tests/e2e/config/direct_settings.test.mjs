@@ -131,6 +131,7 @@ const MISTAKES = [
     [{ '/en/**': { stripPath: true } }, 'add the path /en/admin/** with respond: 404', { '/en/**': { stripPath: true }, '/en/admin/**': { respond: 404 } }],
     [{ '/en/**': { rewrite: '/{*}' } }, 'reaches /admin of the same upstream', { '/en/**': { rewrite: '/docs/{*}' } }],
     [{ '/u/{a}/{b}': { rewrite: '/{b}/{a}' } }, 'reaches /admin/x', { '/u/{a}/{b:[0-9]+}': { rewrite: '/{b}/{a}' } }],
+    [{ '~/v[0-9]/(.*)': { rewrite: '/v/{1}' }, '/v1/a': { access: OFFICE } }, 'of the same upstream as /v1/a', { '~/v1/(.*)': { rewrite: '/v/{1}' }, '/v1/a': { access: OFFICE }, '/v/**': { respond: 404 } }],
     [{ '/up': { rewrite: '/admin/up' } }, 'set access here', { '/up': { rewrite: '/admin/up', access: false } }],
     [{ '/x/**': '127.0.0.1:3000/admin' }, 'reaches /admin/x', { '/x/**': '127.0.0.1:3001/admin' }],
     [{ '/admin/files/**': './www/private', '/files/**': './www' }, 'add the path /files/private/** with', { '/admin/files/**': './www/private', '/files/**': './www', '/files/private/**': { respond: 404 } }],

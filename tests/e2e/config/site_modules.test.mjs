@@ -113,11 +113,11 @@ test("a site's middleware runs before every responder, in the order namespace, g
     await apply({ ...site, ...paths });
     await expectPassed('site');
 
-    // Neither auth in policies nor an older form reaches a fixed response.
+    // auth in policies precedes a fixed response too.
     await gateway.put('collection', { name: 'callers', visibility: 'private' });
     await apply({ ...site, ...paths, module: ['./site.js', './reject.js'], policies: { auth: { key: {}, credentials: 'callers' } } });
     const [fixed, rejected] = [await get('/respond'), await get('/x')];
-    assert.deepEqual([fixed.text, fixed.headers['x-passed'], rejected.status, rejected.headers['x-passed']], ['fixed', 'site', 401, undefined]);
+    assert.deepEqual([fixed.status, fixed.headers['x-passed'], rejected.status, rejected.headers['x-passed']], [401, undefined, 401, undefined]);
 
     await gateway.put('module', { name: 'first', payloadRaw: FILES['namespace.js'] });
     await gateway.put('namespace', { name: 'default', modules: ['first'] });

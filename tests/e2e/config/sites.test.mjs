@@ -230,7 +230,7 @@ test('what a site no longer has is removed by a reload', () => withUpstream(echo
     const policies = { access: { allow: ['10.0.0.0/8'] } };
     const site = { upstream: one, policies, '/open/**': { policies: { access: false } }, '/other/**': { policies: { access: false } } };
     const sites = { 'http://a.example': site, 'http://b.example': { upstream: one, policies }, 'http://c.example': one };
-    const route = { name: 'own', paths: ['/own'], policies: { respond: { text: 'own' } } };
+    const route = { name: 'own', paths: ['/own'], policies: { access: false, respond: { text: 'own' } } };
     return withGateway({ sites, routes: [{ ...route, hosts: ['b.example'], methods: ['PUT'] }] }, async (gateway) => {
         const statuses = () => Promise.all([['a', '/open/x'], ['a', '/other/x'], ['b', '/'], ['c', '/']].map(async ([name, path]) => (await gateway.proxy(path, { headers: { host: `${name}.example` } })).status));
         assert.deepEqual(await statuses(), [200, 200, 403, 200]);

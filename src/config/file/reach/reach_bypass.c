@@ -51,7 +51,8 @@ bool reach_bypass_lacks(const struct reach_map_request *guarded,
     ret->setting = lack.policy;
     ret->is_disabled = json_is_false(json_object_get(model->policies, lack.policy)) ||
                        model_strings_has(&model->tags, "public") ||
-                       (is_module && model_strings_has(&model->tags, RESTRICTIONS_BYPASS_TAG));
+                       (is_module && (model_strings_has(&model->tags, RESTRICTIONS_NO_GUARD_TAG) ||
+                                      model_strings_has(&model->tags, RESTRICTIONS_BYPASS_TAG)));
     (void)restrictions_describe(lack, ret->text);
     return true;
 }

@@ -39,6 +39,17 @@ struct claim {
     unsigned guards;
 };
 
+bool site_covers_site_selects(const struct site_tree *t)
+{
+    return site_block_find(t->site, "methods") != NULL || site_block_find(t->site, "when") != NULL;
+}
+
+static bool limits_guards(const struct site_block *b)
+{
+    return site_block_has_tag(b, RESTRICTIONS_BYPASS_TAG) || site_block_has_tag(b, METHOD_TAG) ||
+           site_block_has_tag(b, CONDITION_TAG);
+}
+
 static bool keeps_condition(const struct claim *c, const char *name)
 {
     const struct site_block *b = &c->path->block;
@@ -65,7 +76,9 @@ static void add_cover(const struct claim *c, struct path_pattern *pattern)
     json_t *variant = json_sprintf("cover %u %s %s", c->guards, c->path->name, c->origin->name);
     site_address_path_name(c->tree->name, str_of(p->text), json_text_str(variant), p->name);
     json_decref(variant);
-    if (pattern == c->path->pattern && site_tree_keeps_conditions(c->path, p))
+    const bool ignores_site = c->guards != SITE_TREE_RESPOND && site_covers_site_selects(c->tree) &&
+                              !limits_guards(&c->path->block);
+    if (pattern == c->path->pattern && site_tree_keeps_conditions(c->path, p) && !ignores_site)
         site_tree_truncate(c->tree, c->tree->n - 1);
 }
 
@@ -115,12 +128,6 @@ static unsigned guards_of_root(const struct site_tree *t, const struct site_tree
     if (auth != NULL && !site_guards_drops_rule(site_block_value(&p->block, "auth"), auth, NULL))
         guards &= ~(unsigned)SITE_TREE_AUTH;
     return guards;
-}
-
-static bool limits_guards(const struct site_block *b)
-{
-    return site_block_has_tag(b, RESTRICTIONS_BYPASS_TAG) || site_block_has_tag(b, METHOD_TAG) ||
-           site_block_has_tag(b, CONDITION_TAG);
 }
 
 /* A tag is not inherited, so a guard that it limits holds without that limit on the paths below. */

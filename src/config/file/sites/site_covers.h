@@ -9,6 +9,10 @@
 /* Returns the settings of a block that keep clients out. */
 unsigned site_covers_guards_of(const struct site_block *b);
 
+/* Returns true if the site has methods or when. The route of a cover then has them too, and leaves
+ * other requests to the paths that replace them. */
+bool site_covers_site_selects(const struct site_tree *t);
+
 /* Adds the covers of the linked paths, and sets the claims of all. */
 void site_covers_add(struct site_tree *t);
 

@@ -228,7 +228,9 @@ static void add_parts_of(struct job *j, struct site_tree_path *p)
     struct site_tree *t = j->tree;
     for (size_t i = 0; i < p->near.n && !j->has_failed; i++) {
         struct site_tree_path *q = p->near.v[i];
-        if (!site_match_route_precedes(t, q, p) &&
+        const bool is_missed = q->kind == SITE_TREE_COVER && site_covers_site_selects(t) &&
+                               site_tree_has_conditions(p);
+        if ((is_missed || !site_match_route_precedes(t, q, p)) &&
             (lacks_guard(t, p, q) || lacks_settings(t, p, q)) && site_overlap_exists(t, p, q))
             add_part(j, p, q);
     }

@@ -1,6 +1,8 @@
 /* The image of a path is a pattern of all that its target can get from it. Two paths reach the same resource if their images overlap. */
 #include "config/file/sites/site_rewrites.h"
 
+#include <ctype.h>
+
 #include "config/file/sites/site_chain.h"
 #include "config/file/sites/site_guards.h"
 #include "config/file/sites/site_mapping.h"
@@ -125,6 +127,8 @@ static void read_mapping(struct use *u, json_t *rewrite, bool strips)
         u->from = replaces ? start : STR("");
         if (replaces && is_prefix && text.p[start.len + 1] != '*') /* /img* also strips /img */
             u->template = STR("{*}");
+        if (replaces && !is_prefix && u->anchor != u->path) /* all of its paths get one result */
+            u->template = u->to.len > 0 ? u->to : STR("/");
     } else if (is_prefix && text.p[start.len + 1] == '*' && str_eq(variables, STR("{*}")) &&
                str_ends(literal, STR("/"))) {
         u->from = start;
@@ -233,12 +237,61 @@ static void subtract(struct site_tree *t, const struct use *u, struct path_sets_
     }
 }
 
+/* Returns true if an expression has only literal text outside its capture groups. */
+static bool captures_all(const char *text)
+{
+    int depth = 0;
+    for (const char *c = text + 1; *c != '\0'; c++) {
+        const bool is_group = *c == '(' && (c[1] != '?' || c[2] == '<');
+        if (*c == '\\' && c[1] != '\0') {
+            if (isalnum((unsigned char)*++c) && depth == 0)
+                return false;
+        } else if (depth == 0 && !is_group && strchr("(.*+|[{", *c) != NULL) {
+            return false;
+        } else {
+            depth += (*c == '(') - (*c == ')');
+        }
+    }
+    return true;
+}
+
+static bool has_variable(struct str template, struct str wanted)
+{
+    struct str literal;
+    struct str name;
+    while (wanted.len > 0 && policies_variables_next(&template, &literal, &name)) {
+        if (str_eq(name, wanted))
+            return true;
+    }
+    return false;
+}
+
+/* Returns true if a template gives each path of its pattern a result of its own. */
+static bool keeps_paths_apart(const struct use *u)
+{
+    size_t n = 0;
+    const struct path_pattern_part *parts = path_pattern_parts(u->anchor->pattern, &n);
+    const bool is_regex = path_pattern_is_regex(u->anchor->pattern);
+    for (size_t i = 0; i < n; i++) {
+        bool is_used = parts[i].kind == PATH_PATTERN_LITERAL ||
+                       (is_regex && parts[i].kind == PATH_PATTERN_REGEX);
+        for (size_t k = 0; !is_used && k < n; k++) {
+            is_used = (k == i || (is_regex && parts[k].group == parts[i].group)) &&
+                      has_variable(u->template, parts[k].name);
+        }
+        if (!is_used)
+            return false;
+    }
+    return !is_regex || captures_all(u->anchor->text);
+}
+
 /* Returns true after a problem. */
 static bool check_pair(struct site_tree *t, struct use *guarded, struct use *other)
 {
     struct site_guards_lack lack;
     const bool is_inherited = guarded->template.len > 0 && guarded->anchor == other->anchor &&
-                              str_eq(guarded->template, other->template);
+                              str_eq(guarded->template, other->template) &&
+                              keeps_paths_apart(guarded);
     if (is_inherited || (guarded->is_fallback && !other->is_fallback) ||
         !site_guards_find_lack(t, guarded->path, other->path, &lack) ||
         !may_overlap(own_image(guarded), own_image(other)))
