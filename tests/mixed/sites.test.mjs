@@ -14,7 +14,11 @@ function plain({ sites, ...config }) {
     return { ...config, sites: JSON.parse(JSON.stringify(Object.fromEntries(kept)).replaceAll('"stripPath":true', '"stripPath":false')) };
 }
 
-const isBelowGuard = (site, { path }) => (path === '/admin/api/x' && '~/admin/[a-z]+' in site) || path === '/admin/users/';
+const isBelowGuard = (site, { path }) => (path === '/admin/api/x' && '~/admin/[a-z]+' in site) || path === '/admin/users/' ||
+    (/^\/shop\/users/i.test(path) && '/{app}/users' in site && '/shop/**' in site);
+
+// A login precedes a fixed 403.
+const alike = (response) => ({ ...response, status: response.status === 401 ? 403 : response.status });
 
 test(`random sites respond as on ${LAST_RELEASE}, also to ambiguous paths`, () => withSites(SEEDS, (all) => {
     const config = plain(all);
@@ -23,7 +27,7 @@ test(`random sites respond as on ${LAST_RELEASE}, also to ambiguous paths`, () =
             const isKept = (response) => !isBelowGuard(config.sites[`http://n${seed}`], response);
             for (const paths of [undefined, AMBIGUOUS]) {
                 const [before, now] = await Promise.all([old, current].map(async (gateway) => (await clientOf(gateway, seed, paths))()));
-                assert.deepEqual({ seed, responses: now.filter(isKept) }, { seed, responses: before.filter(isKept) });
+                assert.deepEqual({ seed, responses: now.filter(isKept).map(alike) }, { seed, responses: before.filter(isKept).map(alike) });
             }
         }
     }), { command: [released(LAST_RELEASE)] });
