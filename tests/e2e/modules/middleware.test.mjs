@@ -135,7 +135,7 @@ eachWay('a request that selects a further guard gets 403', async (route) => {
     await other('metrics', { service: undefined, policies: { respond: { status: 404 } } });
     await other('old', { service: undefined, policies: { redirect: { to: '/' } } });
     await other('items', { methods: ['DELETE'], policies: { auth: AUTH } });
-    await other('tools', { when: { headers: { 'X-Staff': '1' } }, policies: { auth: AUTH } });
+    await other('tools', { when: { headers: { 'X-Staff': '1' } }, policies: { auth: AUTH }, tags: ['accept:condition_bypass'] });
     for (const rest of ['en/admin/a', 'en/ADMIN/a', 'en//admin/a', 'en/admin%2Fa', 'en/metrics/a', 'items/1?method=DELETE', 'tools/1?staff']) {
         const response = await get(`${path}/${rest}`);
         assert.deepEqual([rest, ...outcome(response), response.headers['x-seen']], [rest, 403, 'path_guarded', '1']);
@@ -250,9 +250,9 @@ test('it runs after auth, as a guard, and before a fixed response', async () => 
     assert.deepEqual([await seen(`${guarded}/`), await seen(`${guarded}/`, as('ada'))], [[401, undefined], [200, '200']]);
     const source = 'export const requestModifier = () => new Response(null, { status: 400 });';
     const open = await bench.route(source, fixed);
-    assert.deepEqual(await seen(`${open}/`), [200, undefined]);
+    assert.deepEqual([await seen(`${open}/`), await seen(`${open}/`, as('ada'))], [[401, undefined], [200, undefined]]);
     await bench.gateway.module(await bench.module(source), middleware(MARK));
-    assert.deepEqual(await seen(`${open}/`), [200, '200']);
+    assert.deepEqual(await seen(`${open}/`, as('ada')), [200, '200']);
 });
 
 test('ctx has options, parameters, secrets and the values of other modules', async () => {
@@ -334,12 +334,13 @@ test('each way to import it counts, and a misplaced one is rejected', async () =
     await assert.rejects(bench.route(`export default require("dgate")["middle" + "ware"](${fn});`), /hides where its middleware comes from/);
 });
 
-test('a requestModifier whose path skips a guard causes one warning', async () => {
+test('a requestModifier whose path skips a guard gets 403, and causes one warning', async () => {
     const path = await bench.route('export function requestModifier(ctx) { ctx.request().path = ctx.request().path.replace("/en/", "/"); }');
     await bench.route([], { paths: [`${path}/admin/**`], policies: { auth: AUTH } });
-    for (const rest of ['shop', 'admin/a', 'admin/b']) assert.equal((await get(`${path}/en/${rest}`)).json.url, `${path}/${rest}`);
+    assert.equal((await get(`${path}/en/shop`)).json.url, `${path}/shop`);
+    for (const rest of ['admin/a', 'admin/b']) assert.deepEqual(outcome(await get(`${path}/en/${rest}`)), [403, 'path_guarded']);
     await bench.logOf(await get(`${path}/`));
-    await bench.gateway.logged(`passes ${path}/en/admin/a on as ${path}/admin/a`);
+    await bench.gateway.logged(`passes ${path}/en/admin/a on as GET ${path}/admin/a`);
     assert.equal(bench.gateway.log.split(`passes ${path}/`).length, 2);
 });
 
