@@ -79,7 +79,7 @@ test('direct guards hold on every address', async () => {
     });
 });
 
-test('guard gaps are reported, and removed paths deleted, for every form of address', async () => {
+test('a nested path inherits its guard, and removed paths are deleted, for every form of address', async () => {
     const port = await freePort();
     await withGateway({ proxy: { listener_ports: [String(port)] } }, async (gateway) => {
         const apply = async (sites) => {
@@ -89,7 +89,9 @@ test('guard gaps are reported, and removed paths deleted, for every form of addr
         };
         const site = { upstream: 'localhost:1', policies: { access: { allow: ['10.0.0.0/8'] } }, '/admin/**': { policies: { access: { allow: ['10.0.0.1'] } } } };
         for (const key of ['http://one.localhost', 'http://a.localhost, http://b.localhost', `:${port}`]) {
-            assert.match(await apply({ [key]: { ...site, '/admin/api/**': { retries: 1 } } }), /_admin_api.*guard gap/, key);
+            assert.doesNotMatch(await apply({ [key]: { ...site, '/admin/api/**': { retries: 1 } } }), /guard gap/, key);
+            const nested = (await gateway.admin('GET', '/api/v1/route')).json.data.filter(({ name }) => name.endsWith('_admin_api'));
+            assert.deepEqual(nested.map(({ policies }) => policies.access.allow), [['10.0.0.1']], key);
             assert.match(await apply({ [key]: site }), / 1 to delete/, key);
         }
     });

@@ -75,7 +75,8 @@ test('a redirect guards other spellings of its path, but not its target', () => 
     const sites = { 'http://a.localhost': { upstream, ...paths, '/keys': { redirect: '/keys/', access: ['192.0.2.1'] } } };
     return withGateway({ workers: 1, sites }, async (gateway) => {
         for (const path of ['/app/', '/old', '/shop/a', '/u/7/', '/docs/a/b', '/docs/A%40b;c', '/%C3%A9/', '/own/']) assert.equal(await get(gateway, 'a.localhost', path), 'upstream', path);
-        for (const path of ['/APP', '/app;x', '/SHOP/a', '/away/', '/hidden/', '/keys/']) assert.equal(await get(gateway, 'a.localhost', path), 400, path);
+        for (const path of ['/APP', '/app;x', '/SHOP/a', '/away/', '/hidden/']) assert.equal(await get(gateway, 'a.localhost', path), 400, path);
+        assert.equal(await get(gateway, 'a.localhost', '/keys/'), 403);
     });
 }));
 

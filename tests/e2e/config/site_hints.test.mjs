@@ -47,9 +47,9 @@ test('every suggested line passes dgate check', async (t) => {
     }
 });
 
-test('a path with only methods warns that it rejects nothing', async () => {
+test('a path with only methods needs no second entry', async () => {
     const strict = (path) => check(`sites:\n${site(`/a/**: ${path}`)}`, ['check', '--strict']);
-    assert.match((await strict('{methods: GET}')).output, /other methods still reach .*\{respond: 405\}/);
+    assert.equal((await strict('{methods: GET}')).status, 0);
     const { status, output } = await strict('[{methods: GET}, {respond: 405}]');
     assert.equal(status, 0, output);
 });
