@@ -1,5 +1,5 @@
 // The body of one site. Each rule is complete, but DGate's paths inherit: so shared settings move up to the site, and
-// the others are kept from the paths below.
+// each path ends those of the wider paths that it lacks.
 import {
     always,
     type Branch,
@@ -28,11 +28,14 @@ export interface Route {
     handling: Handling;
     match: Fields;
     settings: Fields;
-    /** Its fixed response is written under "policies". */
-    isIndirect?: boolean;
 }
 
-const INHERITED = ["static", "cache", "compress", "errorPages", "headers"];
+/** The values that end an inheritance. The others end at the path's own target. */
+const LIMIT_ENDS: Fields = { errorPages: false, maxConcurrent: 0, sharedLimits: [] };
+const SERVING_ENDS: Fields = { ...LIMIT_ENDS, maxRequestBody: 0, cache: false, compress: false };
+const PROXY_ENDS: Fields = { ...SERVING_ENDS, preserveHost: true, attemptTimeout: 0, idleTimeout: 0 };
+/** The guards of the site then cover only their own requests, and its "false" opens no guard of another source. */
+const SOURCE_TAG = "guard-source:import";
 const REPEATED = ["request", "response", "auth", "access", "errorPages", "when"];
 const UPSTREAM_FIELDS = [
     "preserveHost",
@@ -137,22 +140,29 @@ function mayReach(route: Route, other: Route): boolean {
     return isShared && (isRewritten(route) || isRewritten(other));
 }
 
-function removalsOf({ settings }: Route): string[] {
-    return [settings.requestHeaders, settings.responseHeaders].flatMap(
-        (side) => ((side as Fields | undefined)?.remove ?? []) as string[],
-    );
+/** Whether DGate would extend the route's guard or denial to paths below its pattern that the source leaves open. */
+function coversMore(route: Route, routes: Route[]): boolean {
+    const { pattern, handling, settings } = route;
+    const denies = handling.action.kind === "respond" && [403, 404].includes(handling.action.status) && pattern.text !== "/";
+    if (pattern.kind === "prefix" || (pattern.kind === "regex" && /[^\\]\.\*\)*$/.test(pattern.text))) return false;
+    const below = pattern.kind === "exact" ? [literal("prefix", pattern.text.replace(/\/?$/, "/"))] : [];
+    const lacks = (other: Route): boolean =>
+        (denies && !rejects(other.handling)) ||
+        GUARDS.some((name) => settings[name] && identity(settings[name]) !== identity(other.settings[name]));
+    const candidates = routes.filter((other) => other.pattern !== pattern && mayOverlap(other.pattern.tests, below));
+    const last = candidates.findIndex((other) => other.pattern.kind === "prefix" && implies(below, other.pattern.tests));
+    return candidates.some((other, i) => (last < 0 || i <= last || other.pattern === candidates[last].pattern) && lacks(other));
 }
 
-/** DGate rejects a path that lacks a neighbour's guard without saying so. Here, the source says so. */
-function exceptionsOf(route: Route, guarded: Route[], { report }: Output): Fields {
+/** A guard covers all below its path, whatever the conditions. In the source it does not, so the path says "open". */
+function exceptionsOf(route: Route, routes: Route[], guarded: Route[], { report }: Output): Fields {
     const exceptions: Fields = {};
-    const tags = new Set<string>();
+    const tags = new Set<string>(guarded.includes(route) && coversMore(route, routes) ? [SOURCE_TAG] : []);
     for (const other of guarded) {
-        const blocks = rejects(other.handling) && other.handling.action.kind !== "closed" && other.pattern.text !== "/**";
-        if (blocks && !rejects(route.handling) && route.rank < other.rank && mayLieBelow(route, other))
-            tags.add("accept:path_bypass");
-        const keepsHeader = removalsOf(other).some((name) => !removalsOf(route).includes(name));
-        if (keepsHeader && !rejects(route.handling) && mayLieBelow(route, other)) tags.add("accept:headers_replaced");
+        const blocks = rejects(other.handling) && other.pattern.text !== "/**" && other.pattern !== route.pattern;
+        const isBelow = mayLieBelow(route, other);
+        if (isBelow && other.pattern !== route.pattern && !route.settings.respond && statusOf(other) === 503) exceptions.respond = false;
+        else if (blocks && !rejects(route.handling) && route.rank < other.rank && isBelow && route.pattern.kind === "regex") tags.add(SOURCE_TAG);
         const differing = GUARDS.filter(
             (name) => other.settings[name] && identity(other.settings[name]) !== identity(route.settings[name]),
         );
@@ -160,20 +170,23 @@ function exceptionsOf(route: Route, guarded: Route[], { report }: Output): Field
             tags.add("accept:path_bypass");
             report.note(route.handling.at, `this path may reach what ${other.pattern.text} guards, as in the source: check that`);
         }
-        const isBeside = route.pattern === other.pattern || mayLieBelow(route, other);
-        for (const name of isBeside ? differing : []) {
+        for (const name of route.pattern === other.pattern || isBelow ? differing : []) {
+            tags.add(SOURCE_TAG);
             if (route.settings[name] === undefined) exceptions[name] = false;
             else if (name === "access") tags.add("accept:access_replaced");
-            if (route.settings[name] !== undefined) tags.add("accept:path_bypass");
         }
     }
     return { ...exceptions, tags: listed([...tags]) };
 }
 
-function withHeaders({ requestHeaders, responseHeaders, ...others }: Fields, isDirect: boolean): Fields {
+function statusOf({ settings: { respond } }: Route): Fields[string] {
+    return typeof respond === "object" ? (respond as Fields).status : respond;
+}
+
+function withHeaders({ requestHeaders, responseHeaders, ...others }: Fields): Fields {
     const short = (side: Fields | undefined): Fields | undefined => {
         const isSimple = side !== undefined && Object.keys(side).every((key) => key === "set" || key === "remove");
-        if (!isDirect || !isSimple) return side;
+        if (!isSimple) return side;
         const names = {
             ...Object.fromEntries(((side.remove ?? []) as string[]).map((name) => [name, false])),
             ...(side.set as Fields),
@@ -186,38 +199,52 @@ function withHeaders({ requestHeaders, responseHeaders, ...others }: Fields, isD
     };
 }
 
-/** A direct denial ignores guard_trailing_slash. Under "policies", it would inherit the direct responses above it. */
-function markIndirect(closing: Set<Route>, routes: Route[]): void {
-    const responding = routes.filter(({ settings }) => settings.respond ?? settings.redirect);
-    const marked = new Set([...closing].filter(({ handling }) => handling.action.kind === "respond" && rejects(handling)));
-    for (const route of marked) {
-        route.isIndirect = true;
-        for (const above of responding.filter((other) => mayLieBelow(route, other))) marked.add(above);
-    }
+/** The settings that keep those of the wider paths from the route. */
+function endsOf({ settings }: Route, wider: Route[], shared: Fields): Fields {
+    const ends = settings.upstream ? PROXY_ENDS : settings.folder ? SERVING_ENDS : LIMIT_ENDS;
+    const all: Fields = { ...ends, static: settings.folder !== undefined, limitBy: settings.maxConcurrent && "client" };
+    const isInherited = (name: string): boolean =>
+        settings[name] === undefined && wider.some((other) => other.settings[name] !== undefined);
+    return Object.fromEntries(Object.keys(all).filter(isInherited).map((name) => [name, shared[name] ?? all[name]]));
 }
 
-/** The paths below inherit nothing from "policies". But headers there replace all of the site's. */
+/** Header rules add up. So a path with other rules than a wider one starts again, and repeats the site's. */
+function withOwnHeaders({ settings }: Route, wider: Route[], shared: Fields): Fields {
+    const differs = (other: Route, side: string): boolean =>
+        other.settings[side] !== undefined && identity(other.settings[side]) !== identity(settings[side]);
+    if (!wider.some((other) => differs(other, "requestHeaders") || differs(other, "responseHeaders"))) return withHeaders(settings);
+    const { requestHeaders = shared.requestHeaders, responseHeaders = shared.responseHeaders } = settings;
+    const { headers, ...others } = withHeaders({ ...settings, requestHeaders, responseHeaders });
+    return { ...others, headers: headers === undefined ? false : [false, headers] };
+}
+
 function entryOf(route: Route, routes: Route[], shared: Fields, exceptions: Fields): Fields {
-    const isLeaf = !routes.some((other) => mayLieBelow(other, route));
-    const settings = { ...route.settings };
-    if (inheritsUsers(route, routes)) settings.auth = undefined;
-    if (!isLeaf && (settings.requestHeaders || settings.responseHeaders)) {
-        settings.requestHeaders ??= shared.requestHeaders;
-        settings.responseHeaders ??= shared.responseHeaders;
+    const wider = routes.filter((other) => other.pattern !== route.pattern && mayLieBelow(route, other));
+    const settings = { ...withOwnHeaders(route, wider, shared), ...(inheritsUsers(route, routes) && { auth: undefined }) };
+    return present({ ...route.match, ...settings, ...endsOf(route, wider, shared), ...exceptions })!;
+}
+
+/** Returns the site's tags. Those of a path replace them, so they repeat the source. */
+function hoistSourceTag(entries: Fields[]): string[] | undefined {
+    const tagsOf = (entry: Fields): string[] => (entry.tags ?? []) as string[];
+    if (!entries.some((entry) => tagsOf(entry).includes(SOURCE_TAG))) return undefined;
+    for (const entry of entries) {
+        const own = tagsOf(entry).filter((tag) => tag !== SOURCE_TAG);
+        entry.tags = own.length > 0 ? [...own, SOURCE_TAG] : undefined;
     }
-    const entry = { ...route.match, ...withHeaders(settings, isLeaf), ...exceptions };
-    const policies: Fields = {};
-    const hasVariants = routes.some((other) => other !== route && other.pattern === route.pattern);
-    for (const name of isLeaf ? [] : hasVariants ? [...INHERITED, "rewrite"] : INHERITED) {
-        policies[name] = entry[name] === true ? {} : entry[name];
-        entry[name] = undefined;
-    }
-    if (route.isIndirect) {
-        policies.redirect = entry.redirect;
-        policies.respond = typeof entry.respond === "number" ? { status: entry.respond } : entry.respond;
-        entry.respond = entry.redirect = undefined;
-    }
-    return present({ ...entry, policies: present(policies) })!;
+    return [SOURCE_TAG];
+}
+
+/** A direct denial ignores guard_trailing_slash, and so does one below a direct response. Those go under "policies". */
+function indirectOf(closing: Set<Route>, routes: Route[]): Set<Route> {
+    const responding = routes.filter(({ settings }) => settings.respond);
+    const marked = new Set([...closing].filter(({ handling }) => handling.action.kind === "respond" && rejects(handling)));
+    for (const route of marked) for (const above of responding.filter((other) => mayLieBelow(route, other))) marked.add(above);
+    return marked;
+}
+
+function withIndirectResponse({ respond, ...others }: Fields): Fields {
+    return { ...others, policies: { respond: typeof respond === "number" ? { status: respond } : respond } };
 }
 
 function noteOf(routes: Route[]): string {
@@ -271,13 +298,17 @@ export function siteBody(
         return { body, routes: 1 };
     }
     const closing = closingNeighbours(routes, output.report);
-    markIndirect(closing, routes);
+    const indirect = indirectOf(closing, routes);
     const shared = sharedSettings(routes);
-    const body = { ...site.fields, ...withHeaders(shared, true) };
-    const guarded = routes.filter((route) => isGuarded(route.handling) || removalsOf(route).length > 0);
+    const body: Fields = { ...site.fields, ...withHeaders(shared) };
+    const guarded = routes.filter((route) => isGuarded(route.handling));
     const byPath = groupBy(routes, (route) => route.pattern.text);
-    const entry = (route: Route): Fields => entryOf(route, routes, shared, exceptionsOf(route, guarded, output));
+    const entry = (route: Route): Fields => {
+        const fields = entryOf(route, routes, shared, exceptionsOf(route, routes, guarded, output));
+        return indirect.has(route) ? withIndirectResponse(fields) : fields;
+    };
     const paths = new Map([...byPath].map(([path, same]) => [path, same.map(entry)]));
+    body.tags = hoistSourceTag([...paths.values()].flat());
     const names = joinSubtrees(paths, routes);
     for (const [path, entries] of paths) {
         const [key, note] = [names.get(path) ?? path, noteOf(byPath.get(path)!)];
