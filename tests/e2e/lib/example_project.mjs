@@ -23,7 +23,7 @@ export function exampleProject(host) {
         'errors/404.html': 'missing',
         'errors/5xx.html': 'sorry',
         'app.ts': 'export default { fetch: () => new Response("app") };',
-        'guard.ts': 'export function requestModifier() {}',
+        'guard.ts': 'export const requestModifier = () => true;',
         'sign.ts': 'export function upstreamModifier() {}',
     })) {
         mkdirSync(dirname(join(dir, name)), { recursive: true });
