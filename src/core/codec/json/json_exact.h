@@ -1,0 +1,12 @@
+/* Exact numbers: finds the numbers of a JSON text that parsing and writing would alter. */
+#ifndef CORE_CODEC_JSON_JSON_EXACT_H
+#define CORE_CODEC_JSON_JSON_EXACT_H
+
+#include "core/base/err.h"
+#include "core/base/str.h"
+
+/* Fails at the first number with a fraction or an exponent whose significant digits json_text_write()
+ * would not keep ("line 3 column 7: ..."). json_text_parse() must have accepted text. */
+enum err_code json_exact_check(struct str text, struct err *e) __attribute__((warn_unused_result));
+
+#endif
