@@ -1,5 +1,7 @@
 // GET /api/v1/attention?by=cause lists only what needs action, once per cause.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import http from 'node:http';
 import test from 'node:test';
 import { freePort, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 
@@ -42,3 +44,28 @@ test('a cause is one item, and guards at work are none', () => withUpstream((req
         assert.deepEqual([...text.matchAll(/^dgate_service_endpoints\{.*service="(.*)",state="(.*)"\} 1$/gm)].map((m) => `${m[1]} ${m[2]}`), ['a.test failing', 'b.test failing', 'c.test healthy']);
     });
 }));
+
+test('a stopped upstream is one item, which leaves when any path reaches it again', async (t) => {
+    const port = await freePort();
+    const url = `http://127.0.0.1:${port}`;
+    await withGateway({ workers: 1, sites: { 'http://a.test': { upstream: url, '/idle/**': { compress: true } }, 'http://b.test': `${url}/b` } }, async (gateway) => {
+        await gateway.module('pass', 'import { middleware } from "dgate"; export default middleware((request, next) => next(request));');
+        await gateway.put('route', { name: 'wrapped', hosts: ['a.test'], paths: ['/wrapped'], service: 'a.test', modules: ['pass'] });
+        const send = async (site, path) => (await gateway.proxy(path, { headers: { Host: `${site}.test` } })).status;
+        const get = async (path) => (await gateway.admin('GET', `/api/v1/${path}`)).json.data;
+        const items = async () => (await get('attention?by=cause')).filter((f) => f.kind !== 'server');
+        for (let i = 0; i < 5; i++) for (const [site, path] of [['a', '/'], ['a', '/idle/'], ['a', '/wrapped'], ['b', '/']]) await send(site, path);
+        await until('all routes fail', async () => (await get('route-status')).filter((s) => s.health === 'failing').length === 4);
+        assert.deepEqual((await items()).map((f) => f.related.length), [5]);
+
+        const upstream = http.createServer((req, res) => res.end());
+        await once(upstream.listen(port, '127.0.0.1'), 'listening');
+        t.after(() => upstream.close().closeAllConnections());
+        await until('one path succeeds', async () => await send('a', '/') === 200);
+        await until('no item is left', async () => (await items()).length === 0);
+        assert.deepEqual((await get('route-status')).map((s) => s.health), ['healthy', 'idle', 'idle', 'idle']);
+
+        upstream.close().closeAllConnections();
+        await until('it fails again', async () => await send('b', '/') >= 500 && (await items()).length === 1);
+    });
+});

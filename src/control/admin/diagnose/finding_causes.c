@@ -4,6 +4,7 @@
 
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
+#include "core/shm/node_recoveries.h"
 #include "state/change/stored_resource.h"
 
 struct causes {
@@ -41,6 +42,12 @@ static json_t *fields_of(const struct causes *c, enum model_kind kind, const jso
                : NULL;
 }
 
+static json_t *head_of_upstream(struct causes *c, struct str url, json_t *candidate)
+{
+    return url.len > 0 ? head_of(c, "upstream", STR(""), node_recoveries_origin(url), candidate)
+                       : candidate;
+}
+
 /* Each site has its own service, so several services can share a dead upstream. */
 static json_t *cause_of_service(struct causes *c, json_t *finding)
 {
@@ -50,10 +57,14 @@ static json_t *cause_of_service(struct causes *c, json_t *finding)
     if (has(head, "check", "service_unreachable"))
         return head;
     json_t *service = fields_of(c, MODEL_SERVICE, finding);
-    struct str url = json_text_member(finding, "url");
-    if (url.len == 0)
-        url = json_text_str(json_array_get(json_object_get(service, "urls"), 0));
-    head = url.len > 0 ? head_of(c, "upstream", STR(""), url, finding) : finding;
+    const struct str url = json_text_member(finding, "url");
+    const json_t *urls = url.len == 0 ? json_object_get(service, "urls") : NULL;
+    head = NULL;
+    for (size_t i = 0; head == NULL && i < json_array_size(urls); i++)
+        head = head_of_upstream(c, json_text_str(json_array_get(urls, i)), NULL);
+    head = head_of_upstream(c, url, head != NULL ? head : finding);
+    json_each (each, urls)
+        (void)head_of_upstream(c, json_text_str(each), head);
     json_decref(service);
     (void)head_of(c, "service", ns, name, head);
     return head;
@@ -76,6 +87,11 @@ static json_t *upstream_cause(struct causes *c, const json_t *finding)
     for (size_t i = 0; head == NULL && i < json_array_size(backends); i++)
         head = failing_service(c, ns, json_array_get(backends, i));
     json_decref(route);
+    /* A module on a site's path passes its requests to the service of another route. */
+    if (head == NULL) {
+        head = head_of_upstream(
+            c, json_text_member(json_object_get(finding, "failure"), "upstream"), NULL);
+    }
     /* A dead replica does not explain the status that a live one sends. */
     const bool has_responded = has(json_object_get(finding, "failure"), "code", "upstream_status");
     return has_responded && has(head, "check", "endpoint_down") ? NULL : head;

@@ -6,10 +6,12 @@
 
 #include "control/admin/diagnose/admin_failures.h"
 #include "control/admin/diagnose/node_gather.h"
+#include "control/admin/diagnose/route_guards.h"
 #include "core/base/container.h"
 #include "core/base/hash.h"
 #include "core/base/now.h"
 #include "core/codec/json/json_access.h"
+#include "core/shm/node_recoveries.h"
 #include "core/shm/node_segment.h"
 #include "state/store/store.h"
 
@@ -35,6 +37,7 @@ struct series {
 
 struct listing {
     struct node_segment *node;
+    struct store_read *read;
     struct str route; /* empty: all */
     enum route_health_state least;
     bool has_overflow; /* routes without a series of their own may have had requests */
@@ -124,6 +127,35 @@ static bool has_admitted(struct listing *l, uint32_t slot)
            sums.counts[NODE_SERIES_UPSTREAM_NS] > 0;
 }
 
+static bool has_service_recovered(const struct listing *l, struct str ns, struct str stored_route,
+                                  int64_t since_ms)
+{
+    json_t *route = json_text_parse(store_value_json(stored_route), NULL);
+    const struct model_ref ref = {
+        .kind = MODEL_SERVICE, .ns = ns, .name = json_text_member(route, "service")};
+    json_t *service = ref.name.len > 0 ? route_guards_read(l->read, &ref) : NULL;
+    bool has_recovered = false;
+    json_each (url, json_object_get(service, "urls"))
+        has_recovered =
+            has_recovered || node_recoveries_since(l->node, json_text_str(url), since_ms);
+    json_decref(service);
+    json_decref(route);
+    return has_recovered;
+}
+
+/* Returns true if the last server error found the upstream gone, and it has come back. */
+static bool is_outage_over(const struct listing *l, uint64_t key, struct str ns, struct str value)
+{
+    char text[NODE_FAILURES_TEXT_MAX];
+    struct node_failures_entry e;
+    if (!node_failures_newest(node_segment_failures(l->node), key, false, text, &e))
+        return false;
+    if (str_eq(e.code, STR("no_healthy_upstream")))
+        return has_service_recovered(l, ns, value, e.time_ms);
+    return str_starts(e.code, STR("upstream_connect_")) &&
+           node_recoveries_since(l->node, e.upstream, e.time_ms);
+}
+
 static void on_route(void *user, const struct model_ref *ref, struct str value)
 {
     struct listing *l = user;
@@ -135,6 +167,8 @@ static void on_route(void *user, const struct model_ref *ref, struct str value)
     struct node_series_recent r = {0};
     if (found != NULL)
         r = node_series_read_recent(node_segment_series(l->node), found->slot, l->now_ms);
+    if (r.server_errors > 0 && is_outage_over(l, wanted.key, ref->ns, value))
+        r.server_errors = 0;
     const enum route_health_state state =
         found == NULL && l->has_overflow ? ROUTE_HEALTH_UNKNOWN : classify(r);
     if (state < l->least)
@@ -164,6 +198,7 @@ json_t *route_health_list(struct node_segment *node, struct store_read *read, co
                           enum route_health_state least)
 {
     struct listing l = {.node = node,
+                        .read = read,
                         .route = json_text_member(args, "route"),
                         .least = least,
                         .now_ms = now_wall_ms(),

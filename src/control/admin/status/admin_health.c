@@ -14,8 +14,10 @@
 #include "core/shm/node_endpoints.h"
 #include "core/shm/node_failures.h"
 #include "core/shm/node_health.h"
+#include "core/shm/node_recoveries.h"
 #include "core/shm/node_segment.h"
 #include "core/shm/node_upstream.h"
+#include "http/exchange.h"
 #include "proxy/upstream/balancer/balancer.h"
 #include "proxy/upstream/balancer/slow_start.h"
 #include "proxy/upstream/discovery/discovery.h"
@@ -64,8 +66,25 @@ static void add_last_error(json_t *out, struct node_segment *node, uint64_t key,
                        (int)(info->probe == NODE_HEALTH_DOWN || is_unhealed)));
 }
 
+/* Another service may have reached the endpoint's server since this one failed to connect. */
+static void apply_recovery(json_t *out, struct node_segment *node, uint64_t key, struct str url)
+{
+    char text[NODE_FAILURES_TEXT_MAX];
+    struct node_failures_entry e;
+    json_t *error = json_object_get(out, "lastError");
+    if (error == NULL || str_eq(json_text_member(out, "state"), STR("down")) ||
+        !node_failures_newest(node_segment_failures(node), key, false, text, &e) ||
+        !(str_contains(e.reason, str_of(exchange_reset_text(EXCHANGE_CONNECT))) ||
+          str_contains(e.reason, str_of(exchange_reset_text(EXCHANGE_CONNECT_TIMEOUT)))) ||
+        !node_recoveries_since(node, url, e.time_ms))
+        return;
+    json_put_bool(error, "current", false);
+    json_put_bool(out, "ejected", false);
+    json_put_int(out, "fails", 0);
+}
+
 static json_t *describe_address(struct node_segment *node, const struct model_service *s,
-                                struct str url, const struct host_address *a)
+                                struct str url, const struct host_address *a, bool is_only)
 {
     const struct str id = host_addresses_id(url, a->text);
     const uint64_t key = node_upstream_key(node, str_of(s->ns), str_of(s->name), id);
@@ -76,6 +95,8 @@ static json_t *describe_address(struct node_segment *node, const struct model_se
                             "ejected", (int)(info.ejected_until_ns != 0 && s->max_fails > 0),
                             "fails", (json_int_t)info.fails);
     add_last_error(out, node, key, s, &info);
+    if (is_only)
+        apply_recovery(out, node, key, url);
     if (a->is_draining)
         json_put_bool(out, "draining", true);
     return out;
@@ -102,7 +123,7 @@ static void add_addresses(json_t *out, struct node_segment *node, const struct m
         return;
     json_t *addresses = json_array();
     for (size_t i = 0; i < list.count; i++) {
-        json_t *address = describe_address(node, s, url, &list.v[i]);
+        json_t *address = describe_address(node, s, url, &list.v[i], list.count == 1);
         json_push(addresses, address);
         if (!list.v[i].is_draining && (best == NULL || trouble_of(address) < trouble_of(best)))
             best = address;
@@ -150,6 +171,7 @@ static json_t *describe_url(struct node_segment *node, const struct model_servic
                             (int)(info.ejected_until_ns != 0 && s->max_fails > 0), "fails",
                             (json_int_t)info.fails, "active", active);
     add_last_error(out, node, key, s, &info);
+    apply_recovery(out, node, key, url);
     if (host_addresses_are_used(s))
         add_addresses(out, node, s, url);
     add_rank(out, set, i,

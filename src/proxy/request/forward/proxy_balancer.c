@@ -9,6 +9,7 @@
 #include "core/base/now.h"
 #include "core/base/time_units.h"
 #include "core/shm/node_counts.h"
+#include "core/shm/node_recoveries.h"
 #include "core/shm/node_segment.h"
 #include "core/shm/node_upstream.h"
 #include "proxy/catalog/catalog_service.h"
@@ -480,6 +481,15 @@ static void report_to_url(struct proxy_request *r, bool ok)
                              ok, &r->service->health_policy, now_mono_ns());
 }
 
+static void note_recovery(struct proxy_request *r)
+{
+    struct node_segment *node = r->proxy->options.node;
+    struct node_health_info info;
+    node_health_get(node_segment_health(node), health_of(r)->key, &info);
+    if (info.fails > 0)
+        node_recoveries_add(node, r->service->urls[r->attempt.balancer.index].text);
+}
+
 static void report(struct proxy_request *r, bool ok, const char *why)
 {
     struct proxy_balancer_state *c = &r->attempt.balancer;
@@ -493,6 +503,8 @@ static void report(struct proxy_request *r, bool ok, const char *why)
         c->address->is_reported = true;
     else if (!ok && failures_of(r) != NULL)
         balance_set_add(&c->failures->reported, c->index);
+    if (ok)
+        note_recovery(r);
     const enum node_health_change change =
         node_health_report(health, health_of(r)->key, ok, &s->health_policy, now_mono_ns());
     if (change != NODE_HEALTH_UNCHANGED && c->address != NULL)

@@ -19,6 +19,7 @@
 #include "core/io/loop.h"
 #include "core/io/timeout.h"
 #include "core/shm/node_health.h"
+#include "core/shm/node_recoveries.h"
 #include "core/shm/node_segment.h"
 #include "core/shm/node_upstream.h"
 #include "http/client/buffered_request.h"
@@ -175,6 +176,9 @@ static void record_result(struct target *t, bool ok, const char *why)
                  "service %s/%s: %s is down after %u consecutive failed checks; last error: %s",
                  s->ns, s->name, url, t->streak, why);
     }
+    if (ok && t->probe == NODE_HEALTH_DOWN)
+        node_recoveries_add(t->service->checks->options.node,
+                            str_of(t->parent != NULL ? t->parent->url : t->url));
     set_probe(t, ok ? NODE_HEALTH_UP : NODE_HEALTH_DOWN);
     if (t->parent != NULL)
         sum_up(t->parent);
