@@ -31,12 +31,35 @@ test('the history survives a reload, a crash and an upgrade, has gaps, and ends 
         const { points, total, changes, stepSeconds } = await day();
         assert.deepEqual([points.length, stepSeconds, total.errors, total.responses['5xx'], changes[0].source], [144, 600, 3, 3, 'admin']);
         assert.match(points.map((p) => p.requests ?? '-').join(''), /^-+\d{1,2}-{137,138}0{1,2}$/);
-        assert.equal(points.filter((p) => p.partial).length, 2, 'both ends of the gap');
+        assert.match(points.map((p) => (p.partial ? 'p' : '-')).join(''), /^-+p{1,2}-{137,138}p-?$/, 'the start, and both ends of the gap');
         await gateway.proxy('/', { agent: false });
         await counted(4);
         clock.advance(2 * 3600);
         await counted(1);
         assert.deepEqual((await day()).changes, []);
+    }, { env: clock.env });
+});
+
+test('a day of history crosses midnight and marks a restart', async (t) => {
+    const clock = new Clock();
+    t.after(() => clock.remove());
+    clock.advance(86400 - Math.floor(Date.now() / 1000) % 86400 + 86400 - 540); // 23:51 UTC
+    await withGateway({ workers: 1 }, async (gateway) => {
+        const known = async () => (await gateway.admin('GET', '/api/v1/traffic?minutes=1440', undefined, { agent: false })).json.data.points
+            .filter((p) => p.requests !== undefined).map((p) => `${p.time.slice(11, 16)} ${p.requests}${p.partial ? ' partial' : ''}`).join(', ');
+        const count = async (expected) => {
+            await gateway.proxy('/', { agent: false });
+            await until(expected, async () => await known() === expected);
+        };
+        await count('23:50 1 partial');
+        for (let i = 0; i < 10; i++) {
+            clock.advance(60);
+            await known();
+        }
+        await count('23:50 1 partial, 00:00 1');
+        await gateway.stop();
+        await Object.assign(gateway, { exit: null, log: '' }).start();
+        await count('00:00 1 partial');
     }, { env: clock.env });
 });
 

@@ -92,12 +92,14 @@ json_t *admin_traffic_find(const struct admin_node_env *env, const json_t *args,
         vec_finish(&k);
         return NULL;
     }
+    /* A restart has lost the earlier requests of its period. */
+    const int64_t started = node_series_began_ms(node_segment_series(env->node)) / w.step_ms;
     json_t *periods = json_array();
     for (int64_t i = 0; i < w.count; i++) {
         struct node_history_counts c;
         json_t *period = json_null();
         if (node_history_read(node_segment_history(env->node), w.tier, w.first + i, k.v, k.n, &c)) {
-            period = json_pack("[b, o]", (int)c.is_partial,
+            period = json_pack("[b, o]", (int)(c.is_partial || w.first + i == started),
                                admin_stats_merge_write_numbers(c.values, NODE_HISTORY_VALUES));
         }
         json_push(periods, period);
