@@ -1,6 +1,4 @@
-/* Shadow check: finds routes that get no request, because others always win. It sends sample
- * requests for each route through a router. A route for which no sample can be made, such as one
- * with a regular expression in its conditions, is not reported. */
+/* Shadow check: reports routes that get no request, because others always win. */
 #ifndef CONTROL_ADMIN_DIAGNOSE_SHADOW_CHECK_H
 #define CONTROL_ADMIN_DIAGNOSE_SHADOW_CHECK_H
 

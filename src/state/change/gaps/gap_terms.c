@@ -141,6 +141,21 @@ static void emit_near(struct place p)
     }
 }
 
+static void emit_wider(struct place p)
+{
+    for (;; p.host = str_skip(p.host, str_index(p.host, '.', 1))) {
+        emit_parents(&p, AT);
+        emit(&p, AT, p.folder);
+        if (p.host.len == 0)
+            return;
+    }
+}
+
+void gap_terms_each_wider(const struct model_route *route, gap_terms_fn fn, void *user)
+{
+    each_place((struct place){.route.model = route, .fn = fn, .user = user}, emit_wider);
+}
+
 void gap_terms_each_own(struct gap_terms_route r, gap_terms_fn fn, void *user)
 {
     const struct place p = {.route = r, .fn = fn, .user = user};

@@ -27,6 +27,9 @@ void gap_terms_each_own(struct gap_terms_route r, gap_terms_fn fn, void *user);
 /* Calls fn with the terms of its neighbors, those of wider paths first. */
 void gap_terms_each_near(struct gap_terms_route r, gap_terms_fn fn, void *user);
 
+/* Calls fn with the terms of the routes that may have all of its paths. */
+void gap_terms_each_wider(const struct model_route *route, gap_terms_fn fn, void *user);
+
 /* Returns the whole literal segments with which a pattern begins, without a final slash. */
 enum { GAP_TERMS_TEXT_MAX = 256 };
 struct str gap_terms_folder(const char *pattern, char space[GAP_TERMS_TEXT_MAX]);

@@ -59,6 +59,7 @@
 #include "state/change/validate/routes/change_effects.h"
 #include "state/change/validate/routes/change_limits.h"
 #include "state/change/validate/routes/change_match.h"
+#include "state/change/validate/routes/change_shadows.h"
 #include "state/change/validate/routes/change_tcp.h"
 #include "state/change/validate/services/change_backends.h"
 #include "state/change/validate/services/change_discovery.h"
@@ -420,6 +421,8 @@ static void check_hosts(struct change *c)
         change_listeners_check(&request, &c->sink->options.ports, c->sink->facts);
     if (c->result.error.code == ERR_OK)
         change_tcp_check(&request, c->sink->facts);
+    if (c->result.error.code == ERR_OK && c->result.problems.n == 0)
+        change_shadows_check(&request, c->sink->facts, c->sink->routes);
     if (c->result.error.code == ERR_OK && c->result.problems.n == 0)
         change_gaps_check(&request, c->sink->facts, c->sink->routes, &c->sink->options.server);
 }
