@@ -309,12 +309,24 @@ static void add_listeners(struct admin_workbench *w)
     json_decref(listeners);
 }
 
+static void add_route(struct admin_workbench *w, const json_t *body)
+{
+    const struct str upstream = json_text_member(body, "upstream");
+    if (upstream.len > 0)
+        add_option(w, "--upstream", upstream);
+    if (json_get_bool(body, "echo"))
+        add_arg(w, "--echo");
+    if (json_get_bool(body, "stripPath"))
+        add_arg(w, "--strip-path");
+    json_each (path, json_object_get(body, "paths"))
+        add_option(w, "--path", json_text_str(path));
+}
+
 static void build_args(struct admin_workbench *w, const json_t *body,
                        struct model_problems *problems)
 {
     const json_t *modules = json_object_get(body, "modules");
     const struct str api = json_text_member(body, "moduleApi");
-    const struct str upstream = json_text_member(body, "upstream");
     if (json_array_size(modules) == 0 || json_array_size(modules) > MODULES_MAX)
         model_problems_add(problems, "modules", "expected a list of 1 to %d modules", MODULES_MAX);
     add_arg(w, "dgate-runtime");
@@ -327,8 +339,8 @@ static void build_args(struct admin_workbench *w, const json_t *body,
         add_listeners(w);
     if (w->is_run && json_get_bool(body, "background"))
         add_arg(w, "--background");
-    if (w->is_run && upstream.len > 0)
-        add_option(w, "--upstream", upstream);
+    if (w->is_run)
+        add_route(w, body);
     add_config(w, problems);
     add_option(w, "--root", str_of(w->folder));
     add_arg(w, "--");

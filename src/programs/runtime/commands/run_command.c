@@ -7,18 +7,36 @@
 #include "core/base/arguments.h"
 #include "core/base/container.h"
 #include "core/base/mem.h"
-#include "core/codec/json/json.h"
+#include "core/codec/json/json_access.h"
 #include "http/protected_listener.h"
 #include "programs/runtime/compiler_client.h"
 #include "programs/runtime/diagnostics.h"
 #include "programs/runtime/hang_guard.h"
 #include "programs/runtime/harness_route.h"
 #include "programs/runtime/request_options.h"
+#include "state/change/validate/validation_cache.h"
 
-enum { UPSTREAM = REQUEST_OPTIONS_COUNT, CONFIG, MODULE_API, BACKGROUND, ROOT, DENY, OPTION_HELP };
+enum {
+    UPSTREAM = REQUEST_OPTIONS_COUNT,
+    ECHO,
+    PATH,
+    STRIP_PATH,
+    CONFIG,
+    MODULE_API,
+    BACKGROUND,
+    ROOT,
+    DENY,
+    OPTION_HELP
+};
+enum { ECHO_MAX = 16 * 1024 * 1024 };
+
 static const struct usage_option OPTIONS[] = {
     REQUEST_OPTIONS_TABLE,
     {"--upstream", "-u", "URL", "upstream URL to which the route forwards"},
+    {"--echo", NULL, NULL,
+     "without --upstream: forward to an echo, which returns the request as JSON"},
+    {"--path", NULL, "PATTERN", "path pattern of the route, instead of --param; repeatable"},
+    {"--strip-path", NULL, NULL, "strip the matched path, as the stripPath field of a route does"},
     {"--config", "-c", "FILE",
      "configuration file with the limits to apply (default: built-in limits)"},
     {"--module-api", NULL, SOURCES_APIS, "module API, as in the moduleApi field of a module"},
@@ -50,6 +68,9 @@ struct run {
     struct arguments arguments;
     struct request_options request;
     const char *upstream;
+    bool has_echo;
+    bool strips_path;
+    json_t *paths;
     const char *config_file;
     const char *api;
     bool has_background;
@@ -117,11 +138,41 @@ static void print_response(const struct exchange_mem_sent *sent)
         (void)fwrite(body.p, 1, body.len, stdout);
 }
 
+static void echo(struct exchange *up)
+{
+    const struct exchange_mem_sent *sent = exchange_mem_sent(up);
+    struct http_header type = {STR("Content-Type"), STR("application/json"),
+                               HTTP_HEADER_CONTENT_TYPE};
+    struct buf text;
+    json_t *headers = json_object();
+    for (uint32_t i = 0; i < sent->head->headers.n; i++) {
+        const struct http_header *h = &sent->head->headers.v[i];
+        (void)json_object_setn_new(headers, h->name.p, h->name.len, json_text_string(h->value));
+    }
+    json_t *seen = json_pack("{s:o, s:o, s:o, s:o}", "method", json_text_string(sent->head->method),
+                             "url", json_text_string(sent->head->target), "headers", headers,
+                             "body", json_text_string(buf_str(&sent->data)));
+    buf_init(&text, ECHO_MAX);
+    const uint16_t status = json_text_write(&text, seen) ? 200 : 413;
+    exchange_mem_head(up, &(struct http_head){.status = status,
+                                              .content_length = (int64_t)text.len,
+                                              .headers = {.v = &type, .n = 1, .cap = 1}});
+    if (!str_eq(sent->head->method, STR("HEAD")))
+        exchange_mem_data(up, buf_str(&text));
+    exchange_mem_end(up, NULL);
+    buf_finish(&text);
+    json_decref(seen);
+}
+
 static bool pump(void *user)
 {
     const struct run *r = user;
     hang_guard_set((uint64_t)r->config->limits.hang_cpu_ms);
-    return harness_route_pump(r->route);
+    const bool has_moved = harness_route_pump(r->route);
+    struct exchange *up = harness_route_next_upstream(r->route);
+    if (up != NULL)
+        echo(up);
+    return has_moved || up != NULL;
 }
 
 static bool response_is_done(void *user)
@@ -151,17 +202,36 @@ static int request(struct run *r)
     return complete && !harness_route_failed(r->route) ? ARGUMENTS_OK : ARGUMENTS_FAILED;
 }
 
+/* A requestHandler is called only on a route without a service. */
+static bool may_forward(const struct source_list *modules)
+{
+    unsigned functions = 0;
+    for (size_t i = 0; i < modules->n; i++) {
+        struct change_module facts = {0};
+        validation_cache_read_module(modules->v[i]->compiled, &facts);
+        functions |= facts.functions;
+        validation_cache_finish_module(&facts);
+    }
+    return functions != 0 && (functions & CHANGE_REQUEST_HANDLER) == 0;
+}
+
 static int make_route(struct run *r)
 {
     struct model_problems problems = {0};
-    json_t *fields = json_pack("{s:[o]}", "paths", json_text_string(r->pattern));
-    json_t *service = r->upstream != NULL ? json_pack("{s:[s]}", "urls", r->upstream) : NULL;
+    const bool echoes = r->has_echo && r->upstream == NULL && may_forward(&r->modules);
+    const char *url = echoes ? "http://echo.invalid" : r->upstream;
+    if (json_array_size(r->paths) == 0)
+        json_push(r->paths, json_text_string(r->pattern));
+    json_t *fields = json_pack("{s:O, s:b}", "paths", r->paths, "stripPath",
+                               (int)(r->strips_path && url != NULL));
+    json_t *service = url != NULL ? json_pack("{s:[s]}", "urls", url) : NULL;
     int status = ARGUMENTS_FAILED;
     r->harness.denied = deny_list_chain(&r->denied);
     harness_open(&r->harness, r->config);
     hang_guard_set((uint64_t)r->config->limits.hang_cpu_ms);
     if (request_options_seed_state(&r->request, &r->harness.state))
-        r->route = harness_route_create(&r->harness, fields, service, &r->modules, true, &problems);
+        r->route =
+            harness_route_create(&r->harness, fields, service, &r->modules, !echoes, &problems);
     if (r->route != NULL)
         status = request(r);
     else
@@ -231,6 +301,12 @@ static bool take_option(struct run *r, int option)
 {
     if (option == UPSTREAM)
         r->upstream = r->arguments.value;
+    else if (option == ECHO)
+        r->has_echo = true;
+    else if (option == PATH)
+        json_push(r->paths, json_text_string(str_of(r->arguments.value)));
+    else if (option == STRIP_PATH)
+        r->strips_path = true;
     else if (option == CONFIG)
         r->config_file = r->arguments.value;
     else if (option == BACKGROUND)
@@ -248,7 +324,7 @@ static bool take_option(struct run *r, int option)
 
 int run_command_run(char **args)
 {
-    struct run r = {.api = "auto"};
+    struct run r = {.api = "auto", .paths = json_array()};
     int option = 0;
     bool ok = true;
     arguments_init(&r.arguments, &run_command_usage, args);
@@ -262,6 +338,7 @@ int run_command_run(char **args)
     } else if (ok && option == ARGUMENTS_END) {
         status = start(&r);
     }
+    json_decref(r.paths);
     deny_list_finish(&r.denied);
     request_options_finish(&r.request);
     arguments_finish(&r.arguments);
