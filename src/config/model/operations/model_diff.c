@@ -1,7 +1,8 @@
+#include "config/model/operations/model_diff.h"
+
 #include <string.h>
 
 #include "config/model/fields/fields.h"
-#include "config/model/model.h"
 #include "config/model/operations/field_lines.h"
 #include "config/model/operations/hidden_fields.h"
 #include "core/codec/json/json_access.h"
@@ -87,5 +88,27 @@ json_t *model_diff(const struct model_resource *before, const struct model_resou
     json_decref(shown[1].resource);
     json_decref(old);
     json_decref(new);
+    return differences;
+}
+
+json_t *model_diff_whole(const struct model_resource *r, bool is_created)
+{
+    const struct fields_table table = fields_of(r->kind);
+    json_t *all = model_encode(r, MODEL_TO_STORE);
+    json_t *differences = json_array();
+    struct hidden_fields_side shown[] = {{json_incref(all), hidden_fields_marks(r)},
+                                         {all, hidden_fields_marks(r)}};
+    if (hidden_fields_exist_in(r->kind))
+        hidden_fields_hide_change(r->kind, &shown[0], &shown[1]);
+    for (size_t i = 0; i < table.n; i++) {
+        const struct fields_field *f = &table.v[i];
+        json_t *value = value_in(shown[0].resource, f);
+        if (value != NULL && f->output != FIELDS_INTERNAL && (f->flags & FIELDS_SERVER_SET) == 0 &&
+            !fields_is_empty(f, r))
+            json_push(differences,
+                      describe(f, is_created ? NULL : value, is_created ? value : NULL));
+    }
+    json_decref(shown[0].resource);
+    json_decref(shown[1].resource);
     return differences;
 }

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "config/model/policies/guard_settings.h"
 #include "control/admin/admin_authz.h"
 #include "control/admin/admin_lookup.h"
 #include "control/admin/admin_response.h"
@@ -9,6 +10,7 @@
 #include "control/admin/diagnose/route_chain.h"
 #include "control/admin/diagnose/route_guards.h"
 #include "control/admin/diagnose/route_health.h"
+#include "control/admin/diagnose/route_targets.h"
 #include "control/admin/resources/admin_stored.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
@@ -57,6 +59,16 @@ static json_t *worst_health(const struct admin_request *rq,
     return by_route;
 }
 
+static bool has_deny_list(const struct model_route *route, const json_t *namespace)
+{
+    const struct model_namespace declared = {.policies = json_object_get(namespace, "policies")};
+    const json_t *access =
+        guard_settings_section((struct guard_settings){route, &declared}, "access");
+    return !guard_settings_only_reports(access) &&
+           (json_array_size(json_object_get(access, "deny")) > 0 ||
+            json_array_size(json_object_get(access, "denyCountries")) > 0);
+}
+
 static json_t *row_of(struct listing *l, const struct model_ref *ref, struct str value)
 {
     char key[KEY_SIZE];
@@ -83,6 +95,9 @@ static json_t *row_of(struct listing *l, const struct model_ref *ref, struct str
     json_t *guards =
         route_guards_of(&l->guards, ref->ns, &fields, json_object_get(route, "listeners"));
     model_strings_finish(&fields.match.hosts);
+    if (has_deny_list(&fields, l->guards.namespace) && !json_text_has_name(guards, STR("ip")))
+        json_push(guards, json_string("deny"));
+    json_put(row, "targets", route_targets_of(route, l->guards.namespace));
     json_put_string(row, "access", json_array_size(guards) > 0 ? "guarded" : "open");
     json_put(row, "guards", guards);
     json_t *site = l->options->site_of != NULL ? l->options->site_of(l->options->user, ref) : NULL;

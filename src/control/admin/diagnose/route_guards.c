@@ -27,8 +27,9 @@ static void enter_namespace(struct route_guards *g, struct str ns)
     mtls_hosts_finish(&g->hosts);
     node_gather_each_in(g->read, MODEL_DOMAIN, ns, on_domain, &g->hosts);
     json_decref(g->namespace);
-    g->namespace = json_pack("{s:o, s:O*}", "name", json_text_string(ns), "policies",
-                             json_object_get(stored, "policies"));
+    g->namespace = json_pack("{s:o, s:O*, s:O*}", "name", json_text_string(ns), "policies",
+                             json_object_get(stored, "policies"), "modules",
+                             json_object_get(stored, "modules"));
     json_decref(stored);
 }
 

@@ -3,6 +3,7 @@
 #include "state/change/apply/change_history.h"
 
 #include "config/model/operations/hidden_fields.h"
+#include "config/model/operations/model_diff.h"
 #include "config/model/roles.h"
 #include "core/base/container.h"
 #include "core/base/now.h"
@@ -10,6 +11,7 @@
 #include "core/codec/json/json_scan.h"
 #include "state/change/apply/change_index.h"
 #include "state/change/apply/change_visibility.h"
+#include "state/change/stored_resource.h"
 #include "state/commit/history.h"
 #include "state/store/store.h"
 
@@ -70,6 +72,23 @@ static void add_fields(struct page *p, json_t *change, enum model_kind kind, str
     model_destroy(new);
 }
 
+/* Adds the fields of a deleted resource, or of a created one that is unchanged. A replaced version
+ * may have values that are hidden since. text is JSON. */
+static void add_values(struct page *p, json_t *change, const struct model_ref *ref, struct str text,
+                       bool is_created)
+{
+    struct err e = {0};
+    struct str now = {0};
+    if (is_created &&
+        !(stored_resource_get(p->read, ref, &now) && str_eq(store_value_json(now), text)))
+        return;
+    p->memory += json_scan_measure(text).memory;
+    struct model_resource *r = model_decode_stored(ref->kind, text, &e);
+    if (r != NULL)
+        json_put(change, "values", model_diff_whole(r, is_created));
+    model_destroy(r);
+}
+
 /* Adds where a deleted route was served, unless that was everywhere. before is JSON text. */
 static void add_address(struct page *p, json_t *change, struct str before)
 {
@@ -106,6 +125,9 @@ static void add(struct listed_entry *o, const struct model_ref *ref, struct str 
     if (before.len > 0 && after.len > 0 && p->memory <= FIELDS_MEMORY_MAX &&
         change_visibility_is_shown(&p->visibility_cache, p->read, ref))
         add_fields(p, change, ref->kind, before, after);
+    if ((before.len == 0) != (after.len == 0) && p->memory <= FIELDS_MEMORY_MAX / 4 &&
+        change_visibility_is_shown(&p->visibility_cache, p->read, ref))
+        add_values(p, change, ref, after.len > 0 ? after : before, after.len > 0);
     if (ref->kind == MODEL_ROUTE && after.len == 0 && p->memory <= FIELDS_MEMORY_MAX)
         add_address(p, change, before);
     json_push(o->changes, change);
