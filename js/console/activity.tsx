@@ -1,19 +1,15 @@
 // Activity panel of a route, service or module: statistics, graphs and faults.
-import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { encodePath, call, get, canWriteState, hasRole, message, type Fields } from './api.js';
+import { encodePath, call, canWriteState, hasRole, message, type Fields } from './api.js';
 import { Endpoints } from './endpoints.js';
 import type { Verdict } from './canary_verdict.js';
 import { Chart } from './chart.js';
 import { displayName } from './sites.js';
-import { examplePath } from './module_test.js';
 import { Warnings } from './indicators.js';
 import { nameOf, namespaceOf, type Kind } from './kinds.js';
-import { resources } from './lists.js';
 import { pollRouteStatuses, type RouteStatus } from './route_status.js';
 import { usePolled } from './use_api.js';
 import { cluster, NodeSelect, statsNodes } from './nodes.js';
-import { stringsOf } from './sites.js';
 import type { Stats } from './stats.js';
 import { StatsSummary, Traffic } from './traffic.js';
 import { notify } from './components.js';
@@ -27,33 +23,6 @@ function Upstreams({ value }: { value: Fields }) {
             {health.discovery && <li class="faint">{health.discovery.pending ? 'Looking up' : 'Discovered from'} <span class="mono">{health.discovery.target}</span></li>}
         </Endpoints>
     );
-}
-
-const ports = signal<{ port: number; tlsPort: number } | undefined>(undefined);
-
-/** The route's URL: on a host of its namespace's domains, or on any host if "default" has none. */
-export function Address({ value }: { value: Fields }) {
-    useEffect(() => {
-        if (ports.value === undefined) get<{ port: number; tlsPort: number }>('proxy').then(a => (ports.value = a.data), () => undefined);
-    }, []);
-    const namespace = namespaceOf(value);
-    const domains = resources('domain', namespace).value;
-    const namespaces = resources('namespace').value;
-    if (stringsOf(value.listeners).length > 0) return <p>Served on the listeners <span class="mono">{stringsOf(value.listeners).join(', ')}</span>{value.defaultPorts ? ' and the default ports' : ''}</p>;
-    if (!ports.value || domains.state !== 'complete' || namespaces.state !== 'complete') return null;
-    const hosts = domains.items.flatMap(d => stringsOf(d.patterns));
-    if (hosts.length === 0 && namespace !== 'default' && namespaces.items.length > 1)
-        return <p class="fault bad" role="status">Unreachable: namespace {namespace} has no <a href="#/domain/new">domain</a>.</p>;
-    const [pattern = '/'] = stringsOf(value.paths);
-    if (value.hosts || value.when || pattern.startsWith('~'))
-        return <p>Served at <span class="mono">{pattern}</span>{value.hosts ? ` on ${stringsOf(value.hosts).join(', ')}` : ''}{value.when ? ', if its conditions hold' : ''}</p>;
-    const path = examplePath(pattern);
-    const host = hosts.length === 0 ? location.hostname : hosts.find(h => /^[\w-]+(\.[\w-]+)*$/.test(h));
-    if (host === undefined) return <p>Served at <span class="mono">{path}</span> on {hosts.join(', ')}</p>;
-    const { port, tlsPort } = ports.value;
-    const url = `${port ? 'http' : 'https'}://${host}:${port || tlsPort}${path}`;
-    const allowsGet = stringsOf(value.methods).some(m => m === '*' || m === 'GET');
-    return <p>Served at {allowsGet ? <a class="mono" href={url} target="_blank" rel="noreferrer">{url}</a> : <span class="mono">{url}</span>}</p>;
 }
 
 async function reenable(route: Fields) {

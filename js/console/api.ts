@@ -19,7 +19,9 @@ export class ApiError extends Error {
 
 // The page is at …/ui/. The API URL is relative to it, so a reverse proxy may add a path prefix.
 const root = new URL('../', location.href.replace(/#.*/, ''));
-const SESSION_KEY = 'dgate-session';
+export const SESSION_KEY = 'dgate-session';
+/** The key of a session that the server has yet to end. */
+export const ENDING_KEY = 'dgate-ending';
 
 /** The logged-in account: undefined until known, null if logged out. */
 export const me = signal<Me | null | undefined>(undefined);
@@ -38,7 +40,7 @@ export async function send(method: string, path: string, body?: BodyInit, header
         throw error;
     }
     offline.value = '';
-    if (response.status === 401) me.value = null;
+    if (response.status === 401 && !('X-DGate-Session' in headers)) me.value = null;
     return response;
 }
 
@@ -55,8 +57,9 @@ async function errorOf(response: Response): Promise<ApiError> {
 // Responses with stored values, whose numbers must stay as they are. Others hold measurements.
 const STORED = /^(collection|document|domain|history|listener|module|namespace|rollback|route|service)([/?]|$)|^route-status\//;
 
+/** A string body is sent as it is. */
 export async function call<T>(method: string, path: string, body?: unknown, headers?: Record<string, string>, abort?: AbortSignal): Promise<ApiResponse<T> & { etag: string }> {
-    const response = await send(method, `api/v1/${path}`, body === undefined ? undefined : jsonText(body), headers, abort);
+    const response = await send(method, `api/v1/${path}`, body === undefined || typeof body === 'string' ? body : jsonText(body), headers, abort);
     if (!response.ok) throw await errorOf(response);
     const text = await response.text();
     return { ...(STORED.test(path) ? parseJson<ApiResponse<T>>(text) : JSON.parse(text)), etag: response.headers.get('ETag') ?? '' };
@@ -64,29 +67,14 @@ export async function call<T>(method: string, path: string, body?: unknown, head
 
 export const get = <T>(path: string) => call<T>('GET', path);
 
-/** Joins percent-encoded path segments. */
-export const encodePath = (...parts: string[]) => parts.map(encodeURIComponent).join('/');
-
-export async function whoAmI(): Promise<void> {
-    me.value = (await get<Me>('whoami')).data;
-}
+/** Joins percent-encoded path segments. A literal "new" is the address of a new resource. */
+export const encodePath = (...parts: string[]) => parts.map(part => (part === 'new' ? '%6Eew' : encodeURIComponent(part))).join('/');
 
 /** Creates a session at an endpoint, and keeps its key. */
 export async function openSession(path: string, headers: Record<string, string>): Promise<void> {
     const response = await call<{ key: string }>('POST', path, undefined, headers);
     localStorage.setItem(SESSION_KEY, response.data.key);
-}
-
-/** Logs in with the value of an Authorization header. */
-export async function logIn(credential: string): Promise<void> {
-    await openSession('session', { Authorization: credential });
-    await whoAmI();
-}
-
-export async function logOut(): Promise<void> {
-    await call('DELETE', 'session').catch(() => undefined);
-    localStorage.removeItem(SESSION_KEY);
-    me.value = null;
+    localStorage.removeItem(ENDING_KEY); // its cookie is replaced
 }
 
 const RANKS = ['viewer', 'editor', 'admin'];

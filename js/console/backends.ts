@@ -11,7 +11,7 @@ export interface Backend {
 }
 
 /** A name in the route's namespace takes precedence over NAMESPACE/NAME, as in the gateway. */
-function resolve(namespace: string, reference: string): Backend['service'] {
+export function resolve(namespace: string, reference: string): Backend['service'] {
     const slash = reference.indexOf('/');
     const isLocal = slash < 1 || resources('service', namespace).value.items.some(s => namespaceOf(s) === namespace && nameOf(s) === reference);
     return isLocal ? { namespace, name: reference } : { namespace: reference.slice(0, slash), name: reference.slice(slash + 1) };

@@ -1,14 +1,15 @@
 // Callers page: the API keys and passwords in a private collection, with creation and revocation.
 import type { JSX } from 'preact';
-import { useEffect, useMemo, useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
+import { selectedNamespace } from './account.js';
 import { call, encodePath, canWrite, hasRole, message, type Fields } from './api.js';
 import { ConfirmDialog, ErrorBox, notify, ShownOnce } from './components.js';
 import { ago, timeLeft } from './format.js';
 import { SchemaFields } from './form.js';
 import { nameOf, namespaceOf } from './kinds.js';
-import { linkTo, selectedNamespace, targetNamespace } from './list_page.js';
-import { listOf, reload, resources } from './lists.js';
-import { problemsOf, useFirstProblem, type Failure } from './resource_page.js';
+import { linkTo, targetNamespace } from './list_page.js';
+import { keyOf, listOf, reload, resources } from './lists.js';
+import { EditForm, problemsOf, useEdit } from './editing.js';
 import { isMap, withoutEmpty, type Schema } from './schema.js';
 import { Table, type Column } from './table.js';
 import { displayName } from './sites.js';
@@ -37,46 +38,36 @@ const FORMS: Record<string, { title: string; schema: Schema }> = {
 
 function NewCredential({ namespace, collection, type }: { namespace: string; collection: string; type: string }): JSX.Element {
     const { title, schema } = FORMS[type];
-    const [value, setValue] = useState<Fields>({});
-    const [failure, setFailure] = useState<Failure>();
-    const [busy, setBusy] = useState(false);
     const [key, setKey] = useState('');
-    const form = useFirstProblem(failure);
     const back = linkOf(namespace, collection);
-    const submit = async (event: Event): Promise<void> => {
-        event.preventDefault();
-        setBusy(true);
-        try {
-            const { data, warnings } = await call<{ key?: string }>('POST', 'credential', { ...withoutEmpty(value, schema), namespace, collection });
-            reload('credential');
-            if (data.key !== undefined && warnings) notify('Created the key', warnings);
-            if (data.key !== undefined) return setKey(data.key);
-            notify(`Set the password of ${String(value.user)}`, warnings);
-            location.hash = back;
-        } catch (error) {
-            setFailure({ error });
-            setBusy(false);
-        }
+    const edit = useEdit({ kind: 'credential', id: `${back}/${type}`, initial: {}, write: value => call<Fields>('POST', 'credential', { ...withoutEmpty(value, schema), namespace, collection }) });
+    const submit = async (): Promise<void> => {
+        const { data, warnings } = await edit.save() ?? {};
+        if (data === undefined) return;
+        reload('credential');
+        if (data.key !== undefined && warnings) notify('Created the key', warnings);
+        if (data.key !== undefined) return setKey(String(data.key));
+        notify(`Set the password of ${String(edit.value!.user)}`, warnings);
+        location.hash = back;
     };
     return (
         <>
             <header><h1><a class="up" href={back}>Callers</a> New {title}</h1></header>
             <div class="page">
                 {key ? <ShownOnce what="API key" secret={key} back={back} /> : (
-                    <form ref={form} onSubmit={submit} noValidate aria-label={`New ${title}`}>
-                        {failure && <ErrorBox error={failure.error} shown={path => path in schema.properties!} />}
-                        <SchemaFields schema={schema} value={value} set={setValue} problems={problemsOf(failure)} />
-                        <div class="buttons"><button class="main" disabled={busy}>Create {title}</button><a class="button" href={back}>Cancel</a></div>
-                    </form>
+                    <EditForm edit={edit} submit={submit} label={`New ${title}`} action={`Create ${title}`} back={back} shown={path => path in schema.properties!}>
+                        <SchemaFields schema={schema} value={edit.value!} set={edit.setValue} problems={problemsOf(edit.failure)} />
+                    </EditForm>
                 )}
             </div>
         </>
     );
 }
 
+const authOf = (r: Fields | undefined): unknown => (isMap(r?.policies) ? r.policies.auth : undefined);
+
 /** Names the routes whose effective auth policy reads the collection. */
 function UsedBy({ namespace, collection }: { namespace: string; collection: string }): JSX.Element | null {
-    const authOf = (r: Fields | undefined): unknown => (isMap(r?.policies) ? r.policies.auth : undefined);
     const inherited = authOf(resources('namespace').value.items.find(n => nameOf(n) === namespace));
     const list = resources('route', namespace).value;
     const names = list.items.filter(r => ((authOf(r) ?? inherited) as Fields | undefined)?.credentials === collection).map(nameOf);
@@ -131,7 +122,7 @@ function Credentials({ namespace, collection, all }: { namespace: string; collec
     );
 }
 
-function NoCollection(): JSX.Element {
+function NoCollection({ others }: { others: Fields[] }): JSX.Element {
     const namespace = targetNamespace();
     const create = (): Promise<void> => call('PUT', `collection/${encodePath(namespace, 'callers')}`, { visibility: 'private' }, { 'If-None-Match': '*' })
         .catch(e => notify(message(e))).then(() => reload('collection'));
@@ -139,17 +130,20 @@ function NoCollection(): JSX.Element {
         <div class="empty empty-state">
             <p>Callers use API keys or passwords on routes with authentication. A private collection stores their hashes.</p>
             <p>{canWrite(namespace) ? <button type="button" class="main" onClick={create}>Create the collection callers</button> : 'Credentials need the editor role.'}</p>
+            {others.length > 0 && <p>Or keep them in {others.map((c, i) => <>{i > 0 && ', '}<a href={linkOf(namespaceOf(c), nameOf(c))}>{nameOf(c)}</a></>)}.</p>}
         </div>
     );
 }
 
 /** parts: namespace, collection and, for a new credential, its type. */
 export function CallersPage({ parts }: { parts: string[] }): JSX.Element {
-    useEffect(() => ['credential', 'collection', 'route'].forEach(reload), []);
     const list = resources('collection', parts.length > 1 ? '*' : selectedNamespace.value).value;
     const all = list.items.filter(c => c.visibility === 'private' && hasRole('editor', namespaceOf(c)));
-    const [namespace, collection, type] = parts.length > 1 || all.length === 0 ? parts : [namespaceOf(all[0]), nameOf(all[0])];
-    if (collection === undefined) return <><header><h1>Callers</h1></header>{list.state === 'failed' ? <ErrorBox error={list.error} /> : list.state === 'complete' && <NoCollection />}</>;
+    const users = ['route', 'namespace'].map(kind => resources(kind).value);
+    const used = new Set(users.flatMap(l => l.items).map(r => keyOf(String(r.namespace ?? r.name), String((authOf(r) as Fields | undefined)?.credentials))));
+    const store = all.find(c => nameOf(c) === 'callers') ?? all.find(c => used.has(keyOf(namespaceOf(c), nameOf(c))));
+    const [namespace, collection, type] = parts.length > 1 || store === undefined ? parts : [namespaceOf(store), nameOf(store)];
+    if (collection === undefined) return <><header><h1>Callers</h1></header>{list.state === 'failed' ? <ErrorBox error={list.error} /> : [list, ...users].every(l => l.state !== 'loading') && <NoCollection others={all} />}</>;
     if (Object.hasOwn(FORMS, type)) return <NewCredential key={type} namespace={namespace} collection={collection} type={type} />;
     return <Credentials key={linkOf(namespace, collection)} namespace={namespace} collection={collection} all={all} />;
 }

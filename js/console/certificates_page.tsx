@@ -1,6 +1,7 @@
 // Certificates page: all TLS certificates with their expiry, and a form that gives a domain one.
 import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
+import { selectedNamespace } from './account.js';
 import { call, canWriteAnywhere, encodePath, canWrite, type Fields } from './api.js';
 import { expiryOf, stateOf, type Certificate } from './certificate_state.js';
 import { ErrorBox, notify } from './components.js';
@@ -8,9 +9,9 @@ import { SchemaFields } from './form.js';
 import { Warnings } from './indicators.js';
 import { Attempts, RetryOrder } from './job_failure.js';
 import { nameOf, namespaceOf } from './kinds.js';
-import { linkTo, selectedNamespace } from './list_page.js';
+import { linkTo } from './list_page.js';
 import { reload, resources } from './lists.js';
-import { problemsOf, useFirstProblem, type Failure } from './resource_page.js';
+import { EditForm, problemsOf, useEdit } from './editing.js';
 import type { Schema } from './schema.js';
 import { Table, type Column } from './table.js';
 import { queryOf, usePolled } from './use_api.js';
@@ -43,36 +44,35 @@ const columns: Column<Certificate>[] = [
 
 /** domain: NAMESPACE/NAME, percent-encoded. */
 function CertificateForm({ domain }: { domain?: string }): JSX.Element {
-    const [chosen, setChosen] = useState(domain);
-    const [acme, setAcme] = useState(false);
-    const [value, setValue] = useState<Fields>({});
-    const [failure, setFailure] = useState<Failure>();
-    const form = useFirstProblem(failure);
-    useEffect(() => reload('domain'), []);
+    const edit = useEdit({
+        kind: 'certificate', id: `certificate/${domain}`, initial: { chosen: domain ?? '', acme: false },
+        async write({ chosen, acme, ...upload }) {
+            if (!chosen) throw new Error('Choose a domain.');
+            if (!acme && !(upload.cert && upload.key)) throw new Error('Paste the certificate chain and its private key.');
+            return call<Fields>('PATCH', `domain/${String(chosen)}`, acme ? { acme, cert: null, key: null } : { acme, dns01: null, ...upload });
+        },
+    });
+    const value = edit.value!;
+    const { chosen, acme } = value as { chosen: string; acme: boolean };
+    const setAcme = (next: boolean): void => edit.setValue({ ...value, acme: next });
     const list = resources('domain', domain ? '*' : selectedNamespace.value).value;
     const domains = list.items.filter(d => canWrite(namespaceOf(d)));
     const idOf = (d: Fields): string => encodePath(namespaceOf(d), nameOf(d));
-    const submit = async (event: Event): Promise<void> => {
-        event.preventDefault();
-        try {
-            if (!acme && !(value.cert && value.key)) throw new Error('Paste the certificate chain and its private key.');
-            const { warnings } = await call('PATCH', `domain/${chosen}`, acme ? { acme, cert: null, key: null } : { acme, dns01: null, ...value });
-            reload('domain');
-            notify('Saved and applied', warnings);
-            location.hash = '#/certificates';
-        } catch (error) {
-            setFailure({ error });
-        }
+    const submit = async (): Promise<void> => {
+        const saved = await edit.save();
+        if (saved === undefined) return;
+        reload('domain');
+        notify('Saved and applied', saved.warnings);
+        location.hash = '#/certificates';
     };
     return (
         <>
             <header><h1><a class="up" href="#/certificates">Certificates</a> {domain ? 'Replace' : 'Add'} certificate</h1></header>
             <div class="page">
-                <form ref={form} onSubmit={submit} noValidate aria-label="Certificate">
-                    {failure && <ErrorBox error={failure.error} shown={path => !acme && path in UPLOAD.properties!} />}
+                <EditForm edit={edit} submit={submit} label="Certificate" action="Save" back="#/certificates" shown={path => !acme && path in UPLOAD.properties!}>
                     <div class="field">
                         <label for="domain">Domain</label>
-                        <select id="domain" value={chosen ?? ''} onChange={e => setChosen(e.currentTarget.value)}>
+                        <select id="domain" value={chosen} onChange={e => edit.setValue({ ...value, chosen: e.currentTarget.value })}>
                             <option value="">Choose …</option>
                             {domains.map(d => <option value={idOf(d)}>{nameOf(d)}: {(d.patterns as string[]).join(', ')}{d.cert || d.acme ? ' (has a certificate)' : ''}</option>)}
                         </select>
@@ -84,9 +84,8 @@ function CertificateForm({ domain }: { domain?: string }): JSX.Element {
                         <label><input type="radio" name="source" checked={acme} onChange={() => setAcme(true)} /> Automatic (ACME)</label>
                     </fieldset>
                     {acme ? <p class="about">DGate obtains and renews the certificate. The hosts must resolve to this server. An uploaded certificate is removed.</p>
-                        : <SchemaFields schema={UPLOAD} value={value} set={setValue} problems={problemsOf(failure)} />}
-                    <div class="buttons"><button class="main" disabled={!chosen}>Save</button><a class="button" href="#/certificates">Cancel</a></div>
-                </form>
+                        : <SchemaFields schema={UPLOAD} value={value} set={edit.setValue} problems={problemsOf(edit.failure)} />}
+                </EditForm>
             </div>
         </>
     );

@@ -9,7 +9,7 @@ export function ErrorBox({ error, shown = () => false }: { error: unknown; shown
     const others = error instanceof ApiError ? error.problems.filter(p => !shown(p.path)) : [];
     const someAtFields = error instanceof ApiError && error.problems.length > 0 && others.length < error.problems.length;
     return (
-        <div class="error-box" role="alert">
+        <div class="error-box" role="alert" tabIndex={-1}>
             {someAtFields ? <p>{error.problems.length === 1 ? 'One field is invalid.' : `${error.problems.length} validation errors.`}</p> : <p>{displayText(message(error))}</p>}
             {others.length > (someAtFields ? 0 : 1) && <ul>{others.map(p => <li>{p.path && <code>{p.path}</code>} {displayText(p.error)}</li>)}</ul>}
         </div>

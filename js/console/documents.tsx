@@ -1,11 +1,15 @@
 // Documents of a collection: the list on the collection's page, and a JSON editor for each.
 import { useEffect, useState } from 'preact/hooks';
-import { encodePath, call, get, canWrite, ApiError, type Fields, type Json } from './api.js';
+import { encodePath, call, get, canWrite, ApiError, type Fields } from './api.js';
 import { ConfirmDialog, ErrorBox, notify } from './components.js';
+import { EditForm, problemsOf, useEdit, type Version } from './editing.js';
 import { ago } from './format.js';
-import { jsonText, parseJson } from './json.js';
+import { jsonText } from './json.js';
+import { resources } from './lists.js';
+import { queryOf } from './use_api.js';
 
 const PAGE_SIZE = 100;
+const PRIVATE = 'This collection is private: you can write its documents here, but only modules can read them.';
 
 export function Documents({ collection }: { collection: Fields }) {
     const namespace = String(collection.namespace);
@@ -16,23 +20,22 @@ export function Documents({ collection }: { collection: Fields }) {
     const read = async (offset: number) => {
         try {
             const page = await get<Fields[]>(`document?collection=${encodeURIComponent(name)}&namespace=${encodeURIComponent(namespace)}&limit=${PAGE_SIZE}&offset=${offset}`);
-            setDocuments(all => (offset === 0 ? page.data : [...all, ...page.data]));
+            setDocuments(all => [...all.slice(0, offset), ...page.data]);
             setCount(page.count ?? 0);
         } catch (e) {
             setError(e);
         }
     };
-    useEffect(() => void read(0), [namespace, name]);
+    const isPrivate = collection.visibility === 'private';
+    useEffect(() => void (isPrivate || read(0)), [namespace, name, isPrivate]);
     const link = (id: string) => `#/document/${encodePath(namespace, name, id)}`;
     return (
         <aside aria-label="Documents">
             <header class="sub">
                 <h2>Documents {count > 0 && <span class="faint">{count}</span>}</h2>
-                {canWrite(namespace) && <a class="button" href={link('new')}>New document</a>}
+                {canWrite(namespace) && <a class="button" href={`#/document/${encodePath(namespace, name)}/new`}>New document</a>}
             </header>
-            {error !== undefined ? (
-                error instanceof ApiError && error.code === 'collection_private' ? <p class="faint">This collection is private: you can write its documents here, but only modules can read them.</p> : <ErrorBox error={error} />
-            ) : documents.length === 0 ? <p class="faint">No documents yet.</p> : (
+            {isPrivate ? <p class="faint">{PRIVATE}</p> : error !== undefined ? <ErrorBox error={error} /> : documents.length === 0 ? <p class="faint">No documents yet.</p> : (
                 <ul class="documents">
                     {documents.map(d => <li key={String(d.id)}><a href={link(String(d.id))}>{String(d.id)}</a> <code class="cut faint">{jsonText(d.data)}</code></li>)}
                 </ul>
@@ -42,45 +45,42 @@ export function Documents({ collection }: { collection: Fields }) {
     );
 }
 
+/** A form holds the data as text, which goes to the server as typed. */
+const asText = (response: Version): Version => ({ ...response, data: { ...response.data, data: jsonText(response.data.data, 2) ?? '' } });
+
+/** A new document has no ID. */
 export function DocumentPage({ parts: [namespace, collection, id] }: { parts: string[] }) {
-    const isNew = id === 'new';
-    const [name, setName] = useState(isNew ? '' : id);
-    const [text, setText] = useState(isNew ? '{\n  \n}' : '');
-    const [stored, setStored] = useState<Fields>();
-    const [etag, setEtag] = useState('');
-    const [error, setError] = useState<unknown>();
+    const isNew = id === undefined;
     const [confirming, setConfirming] = useState(false);
     const readonly = !canWrite(namespace);
+    const isPrivate = resources('collection', namespace).value.items.some(c => c.name === collection && c.visibility === 'private');
     const back = `#/collection/${encodePath(namespace, collection)}`;
-    const showStored = (data: Fields, tag: string) => {
-        setStored(data);
-        setText(now => (now === text ? jsonText(data.data, 2) : now)); // keeps input typed meanwhile
-        setEtag(tag);
-        setError(undefined);
-    };
-    useEffect(() => {
-        if (!isNew) get<Fields>(`document/${encodePath(namespace, collection, id)}`).then(a => showStored(a.data, a.etag), setError);
-    }, [namespace, collection, id]);
-    const submit = async (event: Event) => {
-        event.preventDefault();
-        try {
-            const data = parseJson<Json>(text);
-            const response = await call<Fields>('PUT', `document/${encodePath(namespace, collection, name)}`, { data }, isNew ? { 'If-None-Match': '*' } : etag ? { 'If-Match': etag } : {});
-            notify('Saved', response.warnings);
-            if (isNew) location.hash = `#/document/${encodePath(namespace, collection, name)}`;
-            else showStored(response.data, response.etag);
-        } catch (e) {
-            setError(e);
-        }
+    const pathOf = (name: string): string => `document/${encodePath(name)}?${queryOf({ namespace, collection })}`;
+    const read = (): Promise<Version> => get<Fields>(pathOf(id)).then(asText, error => (error.code === 'collection_private' ? { data: { id, data: '' }, etag: '' } : Promise.reject(error)));
+    const edit = useEdit({
+        kind: 'document', id: encodePath('document', namespace, collection, id ?? ''), ...isNew ? { initial: { id: '', data: '{\n  \n}' } } : { read },
+        async write(value, precondition) {
+            if (value.id === '') throw new ApiError(0, '', 'required', [{ path: 'id', error: 'required' }]);
+            return asText(await call<Fields>('PUT', pathOf(String(value.id)), String(value.data), precondition));
+        },
+    });
+    const { value } = edit;
+    const idError = problemsOf(edit.failure).find(p => p.path === 'id' && isNew)?.error;
+    const submit = async () => {
+        const saved = await edit.save();
+        if (saved === undefined) return;
+        notify('Saved', saved.warnings);
+        if (isNew || isPrivate) location.hash = isPrivate ? back : `#/document/${encodePath(namespace, collection, String(value!.id))}`;
     };
     const remove = async () => {
         setConfirming(false);
         try {
             const { warnings } = await call('DELETE', `document/${encodePath(namespace, collection, id)}`);
+            edit.discard();
             location.hash = back;
             notify(`Deleted document ${id}`, warnings);
-        } catch (e) {
-            setError(e);
+        } catch (error) {
+            edit.setFailure({ error });
         }
     };
     return (
@@ -90,16 +90,22 @@ export function DocumentPage({ parts: [namespace, collection, id] }: { parts: st
                 {!isNew && !readonly && <button type="button" class="danger plain" onClick={() => setConfirming(true)}>Delete</button>}
             </header>
             <div class="page">
-                <form onSubmit={submit} aria-label="Document">
-                    {error !== undefined && <ErrorBox error={error} />}
-                    {isNew && <div class="field"><label for="id">ID</label><input id="id" required autocomplete="off" spellcheck={false} value={name} onInput={e => setName(e.currentTarget.value)} /></div>}
-                    <div class="field">
-                        <label for="data">Data (JSON)</label>
-                        <textarea id="data" class="code" rows={18} spellcheck={false} disabled={readonly} value={text} onInput={e => setText(e.currentTarget.value)} />
-                        {stored?.updatedAt && <p class="about">Updated {ago(String(stored.updatedAt))}</p>}
-                    </div>
-                    {!readonly && <div class="buttons"><button class="main">{isNew ? 'Create document' : 'Save'}</button><a class="button" href={back}>Back</a></div>}
-                </form>
+                <EditForm edit={edit} submit={submit} label="Document" action={readonly ? undefined : isNew ? 'Create document' : 'Save'} back={back} shown={path => path === 'id' && isNew}>
+                    {isNew && (
+                        <div class="field">
+                            <label for="id">ID</label>
+                            <input id="id" autocomplete="off" spellcheck={false} aria-invalid={idError !== undefined} value={String(value!.id)} onInput={e => edit.setValue({ ...value, id: e.currentTarget.value })} />
+                            {idError && <p class="error" role="alert">{idError}</p>}
+                        </div>
+                    )}
+                    {value && (
+                        <div class="field">
+                            <label for="data">Data (JSON)</label>
+                            <textarea id="data" class="code" rows={18} spellcheck={false} disabled={readonly} value={String(value.data)} onInput={e => edit.setValue({ ...value, data: e.currentTarget.value })} />
+                            <p class="about">{isPrivate ? PRIVATE : edit.stored?.updatedAt && `Updated ${ago(String(edit.stored.updatedAt))}`}</p>
+                        </div>
+                    )}
+                </EditForm>
             </div>
             {confirming && <ConfirmDialog title={`Delete document ${id}?`} text="This cannot be undone." action="Delete" onConfirm={remove} onCancel={() => setConfirming(false)} />}
         </>

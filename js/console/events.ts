@@ -1,5 +1,5 @@
-// Server-sent events of the admin API. The page uses one stream and closes it while the tab is
-// hidden, because browsers allow only a few connections per server.
+// Server-sent events of the admin API. Streams close while the tab is hidden, because browsers allow
+// only a few connections per server.
 import { send } from './api.js';
 
 export interface LogLine {
@@ -10,6 +10,7 @@ export interface LogLine {
     node?: string;
     module?: string;
     route?: string;
+    file?: string;
     line?: number;
     column?: number;
     method?: string;
@@ -18,7 +19,6 @@ export interface LogLine {
 }
 
 const RECONNECT_MS = 2000;
-let stream: AbortController | undefined;
 
 async function read(response: Response, onEvent: (event: string, data: string, id: string) => void): Promise<void> {
     const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
@@ -46,10 +46,7 @@ export function affectsKind(data: unknown, kind: string): boolean {
     return change.resource === kind || (change.more ?? 0) > 0 || change.items?.length === 0 || (change.items ?? []).some(i => i.resource === kind);
 }
 
-/**
- * Subscribes to the events that match a query, replacing any earlier subscription. Returns a
- * function that unsubscribes.
- */
+/** Subscribes to the events that match a query, and to 'open'. Returns a function that unsubscribes. */
 export function subscribe(query: string, onEvent: (event: string, data: unknown) => void): () => void {
     let lastEventId = '';
     let current: AbortController | undefined;
@@ -62,11 +59,11 @@ export function subscribe(query: string, onEvent: (event: string, data: unknown)
     const start = async () => {
         stop();
         if (document.hidden) return;
-        stream?.abort();
-        const controller = (current = stream = new AbortController());
+        const controller = (current = new AbortController());
         try {
             const response = await send('GET', `api/v1/events?${query}`, undefined, lastEventId ? { 'Last-Event-ID': lastEventId } : {}, controller.signal);
             if (response.status === 403) return; // the account's roles do not allow this stream
+            if (response.ok) onEvent('open', undefined);
             if (response.ok)
                 await read(response, (event, data, id) => {
                     if (id) lastEventId = id;

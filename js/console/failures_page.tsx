@@ -1,10 +1,10 @@
 // Failures page: the last failures of all routes, and of requests without a route.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { selectedNamespace } from './account.js';
 import { ErrorBox, Tabs } from './components.js';
 import { FailureList } from './failures.js';
 import { Warnings } from './indicators.js';
-import { selectedNamespace } from './list_page.js';
 import type { RequestFailure } from './route_status.js';
 import { queryOf, usePolled } from './use_api.js';
 

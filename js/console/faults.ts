@@ -1,10 +1,11 @@
 // Fault detection for routes, services and modules, from recent responses and from this node's
 // health checks, circuit breakers and error logs.
 import { computed, signal, type Signal } from '@preact/signals';
-import { call, encodePath, get, type Fields, type Json } from './api.js';
+import { call, encodePath, get, type Fields } from './api.js';
 import { backendsOf } from './backends.js';
+import { ago } from './format.js';
 import { nameOf, namespaceOf } from './kinds.js';
-import { keyOf, readAll, resources, poll } from './lists.js';
+import { keyOf, readAll, poll } from './lists.js';
 import { routeStatuses, type RouteStatus } from './route_status.js';
 import { displayName } from './sites.js';
 
@@ -62,7 +63,7 @@ export async function refreshFaults(abort?: AbortSignal): Promise<void> {
     healths.value = new Map(health.map(h => [keyOf(h.namespace, h.name), h]));
     services.value = found.services;
     routes.value = found.routes;
-    const logged = (await lines).data.filter(line => line.module).map((line): [string, Fault] => [keyOf(line.namespace, line.module!), { level: 'poor', text: line.text.split('\n')[0] }]);
+    const logged = (await lines).data.filter(line => line.module).map((line): [string, Fault] => [keyOf(line.namespace, line.module!), { level: 'poor', text: `${line.text.split('\n')[0]} (${ago(line.time)})` }]);
     if (!abort?.aborted) modules.value = new Map([...logged, ...found.modules]);
 }
 
@@ -84,17 +85,9 @@ export const healthOf = (r: Fields) => healths.value.get(keyOf(namespaceOf(r), n
 
 export const pollFaults = () => poll(refreshFaults, 5000);
 
-const isEmpty = (v: Json | undefined) => v === undefined || v === null || Object.keys(v).length === 0;
-
-/** Returns true if a route has no service, module or policy that could respond. */
-function hasNoTarget(route: Fields): boolean {
-    const namespace = resources('namespace').value.items.find(n => nameOf(n) === namespaceOf(route));
-    return backendsOf(route).length === 0 && isEmpty(route.modules) && isEmpty(route.policies) && isEmpty(namespace?.policies);
-}
-
 function responseFault({ health, failure, expected }: RouteStatus): Fault | undefined {
     if (expected || (health !== 'failing' && health !== 'rejecting' && health !== 'degraded')) return undefined;
-    return { level: health === 'failing' ? 'bad' : 'poor', text: failure ? `${health}: ${failure.reason}` : health };
+    return { level: health === 'failing' ? 'bad' : 'poor', text: failure ? `${health}: ${failure.reason} (${ago(failure.time)})` : health };
 }
 
 /** The faults of routes whose upstream fails, by namespace and upstream URL. */
@@ -107,7 +100,7 @@ export function faultOf(kind: string, r: Fields, status?: RouteStatus): Fault | 
     const key = keyOf(namespaceOf(r), nameOf(r));
     if (kind === 'service') return services.value.get(key) ?? healthOf(r)?.urls.map(u => upstreamFaults.value.get(keyOf(namespaceOf(r), u.url))).find(Boolean);
     if (kind === 'module') return modules.value.get(key);
-    if (hasNoTarget(r)) return { level: 'bad', text: 'no service or module configured' };
+    if (status?.targets?.length === 0) return { level: 'bad', text: 'no service or module configured' };
     const serviceFault = backendsOf(r).map(b => b.service && services.value.get(keyOf(b.service.namespace, b.service.name))).find(Boolean);
     // A route that responds well is not to blame for one failed attempt of its service.
     return routes.value.get(key) ?? (status && responseFault(status)) ?? (status?.health === 'healthy' && serviceFault?.level !== 'bad' ? undefined : serviceFault);

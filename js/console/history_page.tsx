@@ -1,77 +1,23 @@
 // History page: the change log with diffs and undo.
-import { signal } from '@preact/signals';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { encodePath, call, get, canWriteAnywhere, me, type Fields, type Json } from './api.js';
+import { selectedNamespace } from './account.js';
+import { encodePath, call, get, canWriteAnywhere, me, type Fields } from './api.js';
+import { Differences, type Difference } from './differences.js';
 import { subscribe } from './events.js';
 import { kindOf, pathOf } from './kinds.js';
-import { targetNamespace, selectedNamespace } from './list_page.js';
+import { targetNamespace } from './list_page.js';
 import { keyOf, reload } from './lists.js';
 import { ConfirmDialog, ErrorBox, notify } from './components.js';
-import { ago, clock, decode } from './format.js';
-import { jsonText } from './json.js';
-import { memberOf, useSchema, withAliases } from './schema.js';
+import { ago, clock } from './format.js';
 import { deletedRoutes, displayName } from './sites.js';
 import { queryOf } from './use_api.js';
 
-interface Difference { path: string; before?: Json; after?: Json; omitted?: boolean }
-interface Change { action: 'create' | 'update' | 'delete' | 'join'; resource: string; namespace?: string; name: string; collection?: string; address?: Fields; fields?: Difference[] }
+interface Change { action: 'create' | 'update' | 'delete' | 'join'; resource: string; namespace?: string; name: string; collection?: string; address?: Fields; fields?: Difference[]; values?: Difference[] }
 interface Entry { revision: number; time: string; author: string; source: string; changes: Change[]; more?: number }
 
 const PAGE_SIZE = 50;
 const COLLAPSED_COUNT = 8;
 const ACTION_LABELS = { create: 'created', update: 'updated', delete: 'deleted', join: 'adopted' };
-
-const formatValue = (path: string, v: Json | undefined): string => {
-    if (v === undefined) return '';
-    if (path === 'payload' && typeof v === 'string') return decode(v);
-    return typeof v === 'string' ? v : jsonText(v, 1);
-};
-
-/** Returns the removed and added lines, without context lines. */
-export function diffLines(before: string, after: string): { sign: '-' | '+'; text: string }[] {
-    const a = before === '' ? [] : before.split('\n');
-    const b = after === '' ? [] : after.split('\n');
-    let start = 0;
-    while (start < a.length && start < b.length && a[start] === b[start]) start++;
-    let end = 0;
-    while (end < a.length - start && end < b.length - start && a[a.length - 1 - end] === b[b.length - 1 - end]) end++;
-    const left = a.slice(start, a.length - end);
-    const right = b.slice(start, b.length - end);
-    if (left.length * right.length > 1e6) return [...left.map(text => ({ sign: '-' as const, text })), ...right.map(text => ({ sign: '+' as const, text }))];
-    // Longest common subsequence of the remaining lines, computed from the end.
-    const common = Array.from({ length: left.length + 1 }, () => new Uint32Array(right.length + 1));
-    for (let i = left.length - 1; i >= 0; i--)
-        for (let k = right.length - 1; k >= 0; k--) common[i][k] = left[i] === right[k] ? common[i + 1][k + 1] + 1 : Math.max(common[i + 1][k], common[i][k + 1]);
-    const all: { sign: '-' | '+'; text: string }[] = [];
-    for (let i = 0, k = 0; i < left.length || k < right.length;) {
-        if (i < left.length && k < right.length && left[i] === right[k]) { i++; k++; }
-        else if (k === right.length || (i < left.length && common[i + 1][k] >= common[i][k + 1])) all.push({ sign: '-', text: left[i++] });
-        else all.push({ sign: '+', text: right[k++] });
-    }
-    return all;
-}
-
-function Differences({ kind, fields: stored }: { kind: string; fields: Difference[] }) {
-    const schema = useSchema(kind);
-    const fields = stored.map(f => {
-        const s = memberOf(schema, f.path);
-        return { ...f, path: s?.alias ?? f.path, before: withAliases(f.before, s), after: withAliases(f.after, s) };
-    });
-    return (
-        <dl class="differences">
-            {fields.map(f => (
-                <div>
-                    <dt>{f.path}</dt>
-                    <dd>
-                        {f.omitted ? <span class="faint">too long to display</span> : diffLines(formatValue(f.path, f.before), formatValue(f.path, f.after)).map(l => (
-                            l.sign === '-' ? <del><span aria-hidden="true">− </span>{l.text}</del> : <ins><span aria-hidden="true">+ </span>{l.text}</ins>
-                        ))}
-                    </dd>
-                </div>
-            ))}
-        </dl>
-    );
-}
 
 function ChangeItem({ change }: { change: Change }) {
     const kind = kindOf(change.resource);
@@ -79,10 +25,11 @@ function ChangeItem({ change }: { change: Change }) {
     const name = [change.collection, displayName(change.resource, namespace, change.name)].filter(Boolean).join('/');
     const path = change.collection ? `document/${encodePath(namespace, change.collection, change.name)}` : kind && pathOf(kind, { name: change.name, namespace });
     const link = path && change.action !== 'delete' ? <a href={`#/${path}`}>{name}</a> : <b>{name}</b>;
+    const fields = (change.fields ?? change.values)?.length ? <Differences kind={change.resource} fields={change.fields ?? change.values!} /> : null;
     return (
         <li>
             {ACTION_LABELS[change.action]} {change.resource} {link}{!kind?.global && namespace !== '' && namespace !== 'default' && <span class="faint"> in {namespace}</span>}
-            {change.action === 'update' && change.fields && change.fields.length > 0 && <Differences kind={change.resource} fields={change.fields} />}
+            {change.action === 'update' ? fields : fields && <details><summary>Fields</summary>{fields}</details>}
         </li>
     );
 }
@@ -99,8 +46,6 @@ function Changes({ entry: { changes, more = 0 } }: { entry: Entry }) {
         </ul>
     );
 }
-
-const entries = signal<Entry[]>([]);
 
 /** Returns one of the user's namespaces in which a revision changed something. */
 async function namespaceOfChange(revision: string): Promise<string | undefined> {
@@ -119,7 +64,9 @@ export function HistoryPage({ parts: [revision] }: { parts: (string | undefined)
         setHome(undefined);
         if (revision && !isGlobal && selectedNamespace.value === '*') namespaceOfChange(revision).then(setHome, () => undefined);
     }, [revision, selectedNamespace.value]);
+    const [entries, setEntries] = useState<Entry[]>([]);
     const [count, setCount] = useState(0);
+    const [refusal, setRefusal] = useState<{ revision: number; error: unknown }>();
     const [error, setError] = useState<unknown>();
     const [pendingUndo, setPendingUndo] = useState<{ entry: Entry; plan: string; changes: Change[] }>();
     const scope = selectedNamespace.value === '*' && isGlobal ? '' : home ?? targetNamespace(); // the full history needs a role in all namespaces
@@ -132,7 +79,9 @@ export function HistoryPage({ parts: [revision] }: { parts: (string | undefined)
             if (own !== reads.current) return;
             for (const { namespace, name, address } of page.data.flatMap(e => e.changes))
                 if (address) deletedRoutes.set(keyOf(namespace!, name), { ...address, name });
-            entries.value = offset === 0 ? page.data : [...entries.value, ...page.data];
+            // Loaded entries stay, unless a gap would separate them from the new ones.
+            const found = new Set(page.data.map(e => e.revision));
+            setEntries(old => [...page.data, ...offset > 0 || old.some(e => found.has(e.revision)) ? old.filter(e => !found.has(e.revision)) : []].sort((a, b) => b.revision - a.revision));
             setCount(page.count ?? 0);
             setError(undefined);
         } catch (e) {
@@ -140,7 +89,7 @@ export function HistoryPage({ parts: [revision] }: { parts: (string | undefined)
         }
     };
     useEffect(() => {
-        entries.value = [];
+        setEntries([]);
         void read(0);
         return subscribe(`topics=changes${query}`, event => event === 'change' && void read(0));
     }, [query, revision]);
@@ -148,9 +97,9 @@ export function HistoryPage({ parts: [revision] }: { parts: (string | undefined)
         try {
             const { data } = await call<{ plan: string; changes: Change[] }>('POST', 'rollback', { undo: entry.revision, onlyPlan: true });
             setPendingUndo({ entry, ...data });
-            setError(undefined);
+            setRefusal(undefined);
         } catch (e) {
-            setError(e);
+            setRefusal({ revision: entry.revision, error: e });
         }
     };
     const undo = async () => {
@@ -163,11 +112,11 @@ export function HistoryPage({ parts: [revision] }: { parts: (string | undefined)
             if (revision) location.hash = '#/history';
             else await read(0);
         } catch (e) {
-            setError(e);
+            setRefusal({ revision: entry.revision, error: e });
         }
     };
     const days = new Map<string, Entry[]>();
-    for (const e of entries.value) {
+    for (const e of entries) {
         const day = new Date(e.time).toLocaleDateString('en-GB', { weekday: 'long', day: 'numeric', month: 'long' });
         days.set(day, [...(days.get(day) ?? []), e]);
     }
@@ -176,7 +125,7 @@ export function HistoryPage({ parts: [revision] }: { parts: (string | undefined)
             <header><h1>History{scope && <span class="faint"> of {scope}</span>}</h1>{revision && <a class="button" href="#/history">Show newer changes</a>}</header>
             <div class="history">
                 {error !== undefined && <ErrorBox error={error} />}
-                {entries.value.length === 0 && error === undefined && <p class="faint">No changes yet.</p>}
+                {entries.length === 0 && error === undefined && <p class="faint">No changes yet.</p>}
                 {[...days].map(([day, list]) => (
                     <section key={day}>
                         <h2>{day}</h2>
@@ -189,12 +138,13 @@ export function HistoryPage({ parts: [revision] }: { parts: (string | undefined)
                                     </div>
                                     <Changes entry={e} />
                                     {canWriteAnywhere() && e.changes.some(c => !['document', 'user', 'token'].includes(c.resource)) && <button type="button" class="plain" aria-label={`Undo change ${e.revision}`} onClick={() => plan(e)}>Undo</button>}
+                                    {refusal?.revision === e.revision && <ErrorBox error={refusal.error} />}
                                 </li>
                             ))}
                         </ol>
                     </section>
                 ))}
-                {entries.value.length < count && <button type="button" onClick={() => read(entries.value.length)}>Load older changes</button>}
+                {entries.length < count && <button type="button" onClick={() => read(entries.length)}>Load older changes</button>}
             </div>
             {pendingUndo && <ConfirmDialog title="Undo this change?" action="Undo" onCancel={() => setPendingUndo(undefined)} onConfirm={undo}
                 text={pendingUndo.changes.length === 0 ? 'Nothing to undo: the resources are already in that state.' : `${pendingUndo.changes.map(c => `${c.resource} ${displayName(c.resource, c.namespace, c.name)} will be ${c.action === 'delete' ? 'deleted' : c.action === 'create' ? 'restored' : 'reverted'}`).slice(0, 8).join('; ')}${pendingUndo.changes.length > 8 ? ` and ${pendingUndo.changes.length - 8} more` : ''}.`} />}

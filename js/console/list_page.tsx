@@ -1,12 +1,11 @@
 // List page: all resources of a kind, with live statistics.
-import { signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
+import { selectedNamespace } from './account.js';
 import { hasRole, canWriteAnywhere, me, type Fields } from './api.js';
 import type { Certificate } from './certificate_state.js';
 import { kinds, nameOf, pathOf, namespaceOf, type Kind } from './kinds.js';
-import { affectsKind, subscribe } from './events.js';
-import { keyOf, reload, resources } from './lists.js';
+import { keyOf, resources } from './lists.js';
 import { ErrorBox } from './components.js';
 import { Table, type Column, type Groups } from './table.js';
 import { sourceColumn, sourceOf } from './source.js';
@@ -21,9 +20,6 @@ import { certificatesByHost, Guards, Match, SiteCertificate, Target, targetsOf }
 import { displayName, isTargetOnly, routeTitle, siteOf, titleParts } from './sites.js';
 import { useStats, type Stats } from './stats.js';
 import { queryOf, usePolled } from './use_api.js';
-
-/** The namespace that lists show; '*' selects all. */
-export const selectedNamespace = signal(localStorage.getItem('dgate-namespace') ?? '*');
 
 /** Returns the namespace for new resources: the selected one, or one that the user may write to. */
 export function targetNamespace(): string {
@@ -49,7 +45,7 @@ const storedTexts = new WeakMap<Fields, string>();
 /** Returns the text that a search looks in. */
 function searchText(kind: Kind, r: Fields): string {
     if (!storedTexts.has(r)) storedTexts.set(r, jsonText({ ...r, payload: undefined }).toLowerCase());
-    return storedTexts.get(r) + [titleOf(kind, r), ...kind.name === 'route' ? targetsOf(r) : []].join(' ').toLowerCase();
+    return storedTexts.get(r) + [titleOf(kind, r), ...kind.name === 'route' ? targetsOf(r, statusOf(r)) : []].join(' ').toLowerCase();
 }
 
 /** Groups routes by site, with the state of its certificate. */
@@ -64,7 +60,7 @@ function useSites(isEnabled: boolean): Groups<Fields> {
 /** The columns of each kind, apart from name and statistics. */
 const columnsOf: Record<string, Column<Fields>[]> = {
     route: [
-        { id: 'target', label: 'Target', wraps: true, minor: 1, sortKey: r => targetsOf(r).join(), cell: r => <Target route={r} /> },
+        { id: 'target', label: 'Target', wraps: true, minor: 1, sortKey: r => targetsOf(r, statusOf(r)).join(), cell: r => <Target route={r} status={statusOf(r)} /> },
         { id: 'access', label: 'Access', wraps: true, width: 100, sortKey: accessOf, cell: r => <Guards route={r} status={statusOf(r)} /> },
     ],
     service: [{ id: 'urls', label: 'URLs', wraps: true, minor: 1, sortKey: upstreamsOf, cell: r => <span class="mono">{upstreamsOf(r)}</span> }],
@@ -88,7 +84,6 @@ const columnsOf: Record<string, Column<Fields>[]> = {
 
 const Roles = ({ of }: { of: unknown }) => <span class="cut">{Object.entries((of ?? {}) as Record<string, string>).map(([n, role]) => `${n === '*' ? 'all' : n}: ${role}`).join(', ')}</span>;
 
-const DEBOUNCE_MS = 300; // changes within this time cause one reload
 const KINDS_WITH_STATS = ['route', 'service', 'module'];
 
 function statsColumns(kind: Kind, statsByKey: Map<string, Stats>): Column<Fields>[] {
@@ -125,7 +120,7 @@ function Name({ kind, row, all, used }: { kind: Kind; row: Fields; all: boolean;
                 {hasHealth && <HealthDot fault={fault} isHealthy={isGood} note={guardNote(status)} />}
                 <span><a href={`#/${pathOf(kind, row)}`}>{address && <span class="host">{address}</span>}{title}</a>{all && !kind.global && namespaceOf(row) !== 'default' && <span class="faint"> {namespaceOf(row)}</span>}</span>
             </span>
-            {kind.name === 'route' && <><Match route={row} site={status?.site} /><div class="narrow-only details"><Target route={row} /></div></>}
+            {kind.name === 'route' && <><Match route={row} site={status?.site} /><div class="narrow-only details"><Target route={row} status={status} /></div></>}
             {fault && <div class={`reason ${fault.level}`} title={fault.text}>{fault.text}</div>}
         </>
     );
@@ -144,21 +139,8 @@ export function ListPage({ kind }: { kind: Kind }) {
     const [filter, setFilter] = useState('');
     const list = resources(kind.name, kind.global ? '*' : selectedNamespace.value).value;
     const hasStats = KINDS_WITH_STATS.includes(kind.name);
-    useEffect(() => {
-        if (list.state !== 'loading') reload(kind.name); // a cached list misses the changes since another page loaded it
-        let timer: ReturnType<typeof setTimeout> | undefined;
-        const unsubscribe = subscribe('topics=changes', (event, data) => {
-            if (event !== 'change' || !affectsKind(data, kind.name)) return;
-            clearTimeout(timer);
-            timer = setTimeout(() => reload(kind.name), DEBOUNCE_MS);
-        });
-        return () => {
-            clearTimeout(timer);
-            unsubscribe();
-        };
-    }, [kind]);
     const isLive = hasStats && list.items.length > 0 && list.state !== 'loading'; // polling must not delay the rows
-    useEffect(() => (isLive && kind.name !== 'module' ? pollRouteStatuses(selectedNamespace.value) : undefined), [isLive, selectedNamespace.value]);
+    useEffect(() => (isLive && kind.name !== 'module' ? pollRouteStatuses(selectedNamespace.value) : undefined), [isLive, selectedNamespace.value, list.items]);
     const stats = useStats(isLive ? kind.name : undefined, selectedNamespace.value);
     const statsByKey = hasStats && hasRole('viewer') ? stats.rows : undefined;
     const sites = useSites(isLive && kind.name === 'route');
@@ -195,7 +177,7 @@ export function ListPage({ kind }: { kind: Kind }) {
             {list.state === 'failed' && <ErrorBox error={list.error} />}
             <Warnings of={stats.warnings} />
             <Table label={kind.plural} rows={rows} columns={columns} groups={kind.name === 'route' ? sites : undefined} keyOf={r => keyOf(namespaceOf(r), nameOf(r))}
-                empty={list.state === 'loading' ? 'Loading …' : text || filter ? 'No matches.' : <EmptyState kind={kind} />} />
+                empty={list.state === 'failed' ? '' : list.state === 'loading' ? 'Loading …' : text || filter ? 'No matches.' : <EmptyState kind={kind} />} />
         </>
     );
 }

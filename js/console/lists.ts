@@ -1,11 +1,13 @@
 // Client-side cache of resource lists, loaded page by page, and polling.
 import { signal, type Signal } from '@preact/signals';
 import { get, me, type Fields } from './api.js';
-import { kindOf, nameOf } from './kinds.js';
+import { affectsKind, subscribe } from './events.js';
+import { kindOf, kinds, nameOf } from './kinds.js';
 
 const FIRST_PAGE_SIZE = 100;
 const PAGE_SIZE = 1000;
 const RENDER_PAUSE_MS = 50;
+const RELOAD_PAUSE_MS = 300; // changes within this time cause one reload
 
 export interface List {
     items: Fields[];
@@ -14,7 +16,9 @@ export interface List {
     error?: unknown;
 }
 
-const lists = new Map<string, { list: Signal<List>; generation: number }>();
+interface Entry { list: Signal<List>; generation: number; isStale?: boolean }
+
+const lists = new Map<string, Entry>();
 
 /** namespace=* needs a role in all namespaces. Other accounts get one path for each of theirs that exists. */
 export async function permittedPaths(path: string): Promise<string[]> {
@@ -37,7 +41,8 @@ export async function readAll<T>(query: string, preview?: (items: T[], count: nu
     return parts.flat();
 }
 
-async function load(query: string, entry: { list: Signal<List>; generation: number }) {
+async function load(query: string, entry: Entry) {
+    entry.isStale = false;
     const generation = ++entry.generation;
     const show = (items: Fields[], count: number, state: List['state']): void => {
         if (generation === entry.generation) entry.list.value = { items, count, state };
@@ -48,28 +53,48 @@ async function load(query: string, entry: { list: Signal<List>; generation: numb
         return new Promise(done => setTimeout(done, RENDER_PAUSE_MS));
     };
     try {
-        const items = await readAll(query, entry.list.value.items.length === 0 ? preview : undefined, () => generation !== entry.generation);
+        const items = await readAll(query, entry.list.peek().items.length === 0 ? preview : undefined, () => generation !== entry.generation);
         show(items, items.length, 'complete');
     } catch (error) {
         if (generation === entry.generation) entry.list.value = { ...entry.list.value, state: 'failed', error };
     }
 }
 
-/** Returns the list at an API path, loading it on first use. */
+/** Returns the list at an API path, loading it on first use and after a change. */
 export function listOf(query: string): Signal<List> {
     let entry = lists.get(query);
     if (entry === undefined) {
-        entry = { list: signal<List>({ items: [], count: 0, state: 'loading' }), generation: 0 };
+        entry = { list: signal<List>({ items: [], count: 0, state: 'loading' }), generation: 0, isStale: true };
         lists.set(query, entry);
-        void load(query, entry);
     }
+    if (entry.isStale) void load(query, entry);
     return entry.list;
 }
 
-/** Reloads all cached lists of a kind after a change. */
+const versions = new Map([...kinds.map(k => k.name), 'document', 'credential'].map(kind => [kind, signal(0)]));
+
+/** Grows with each change of a kind. */
+export const versionOf = (kind: string): number => versions.get(kind)?.value ?? 0;
+
+/** Outdates the lists of a kind. Those on the screen render again, and so reload. */
 export function reload(kind: string): void {
-    for (const [query, entry] of lists)
-        if (query.split(/[?/]/)[0] === kind) void load(query, entry);
+    for (const [query, entry] of lists) {
+        if (query.split(/[?/]/)[0] !== kind) continue;
+        entry.isStale = true;
+        entry.list.value = { ...entry.list.peek() };
+    }
+    if (versions.has(kind)) versions.get(kind)!.value++;
+}
+
+/** Follows the changes of all clients. Returns a function that stops it. */
+export function followChanges(): () => void {
+    const changed = new Set<string>();
+    return subscribe('topics=changes', (event, data) => {
+        if (changed.size === 0) setTimeout(() => changed.forEach(kind => changed.delete(kind) && reload(kind)), RELOAD_PAUSE_MS);
+        // Changes before the stream opened are unknown.
+        for (const kind of versions.keys())
+            if (event === 'open' || (event === 'change' && affectsKind(data, kind === 'credential' ? 'document' : kind))) changed.add(kind);
+    });
 }
 
 export function clearLists(): void {

@@ -22,7 +22,7 @@ export function Log({ query }: { query: string }) {
                 {lines.length === 0 && <p class="faint">Output of console.log() and errors appear here.</p>}
                 {lines.toReversed().map(l => (
                     <div key={`${l.node} ${l.id}`} class={l.level}>
-                        <time dateTime={l.time} title={l.time}>{new Date(l.time).toLocaleTimeString('en-GB')}</time> {l.node && <span class="faint">{l.node} </span>}{l.level !== 'info' && <b>{l.level}</b>} {l.line && <span class="faint">{l.line}:{l.column}</span>} {l.text}
+                        <time dateTime={l.time} title={l.time}>{new Date(l.time).toLocaleTimeString('en-GB')}</time> {l.node && <span class="faint">{l.node} </span>}{l.level !== 'info' && <b>{l.level}</b>} {l.line && <span class="faint">{l.file && `${l.file}:`}{l.line}:{l.column}</span>} {l.text}
                         {l.path && <span class="faint"> {l.method} {l.path} {l.status}</span>}
                     </div>
                 ))}

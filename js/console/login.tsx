@@ -1,5 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
-import { logIn, message, whoAmI } from './api.js';
+import { logIn, logoutError, whoAmI } from './account.js';
+import { message } from './api.js';
 import { clearLists } from './lists.js';
 import { encode } from './format.js';
 import { readSso, ssoError, startSso, type Sso } from './sso.js';
@@ -53,6 +54,7 @@ export function LogIn() {
         <main class="login">
             <form onSubmit={submit} aria-label="Log in">
                 <h1><img src="icon.svg" alt="" width="28" height="28" /> DGate</h1>
+                {logoutError.value && <p class="error" role="alert">{logoutError.value}</p>}
                 {method === 'password' ? (
                     <>
                         <label>User<input name="user" autocomplete="username" required autoFocus /></label>

@@ -2,12 +2,13 @@
 import { render, type JSX } from 'preact';
 import { effect, signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
-import { canWriteAnywhere, hasRole, isEditorAnywhere, me, message, offline, whoAmI } from './api.js';
+import { finishLogout, selectedNamespace, whoAmI } from './account.js';
+import { canWriteAnywhere, hasRole, isEditorAnywhere, me, message, offline } from './api.js';
 import { kindOf, nameOf } from './kinds.js';
 import { OverviewPage } from './overview_page.js';
 import { cluster, refreshCluster } from './nodes.js';
-import { ListPage, selectedNamespace } from './list_page.js';
-import { clearLists, reload, resources } from './lists.js';
+import { ListPage } from './list_page.js';
+import { followChanges, reload, resources } from './lists.js';
 import { LogIn } from './login.js';
 import { Notice } from './components.js';
 import { endSession, resumeSso } from './sso.js';
@@ -47,13 +48,12 @@ function Screen({ parts }: { parts: string[] }) {
 }
 
 function NamespaceSelect() {
-    const names = resources('namespace').value.items.map(nameOf);
+    const { items, state } = resources('namespace').value;
+    const names = items.map(nameOf);
+    useEffect(() => void (state === 'complete' && !names.includes(selectedNamespace.value) && (selectedNamespace.value = '*')), [items]);
     if (names.length < 2) return null;
     return (
-        <select aria-label="Namespace" value={selectedNamespace.value} onChange={e => {
-            selectedNamespace.value = e.currentTarget.value;
-            localStorage.setItem('dgate-namespace', selectedNamespace.value);
-        }}>
+        <select aria-label="Namespace" value={selectedNamespace.value} onChange={e => (selectedNamespace.value = e.currentTarget.value)}>
             <option value="*">All namespaces</option>
             {names.map(n => <option value={n}>{n}</option>)}
         </select>
@@ -73,15 +73,18 @@ const titleOf = (name: string) => kindOf(name)?.plural ?? otherPages[name]?.titl
 
 function isOffered(name: string): boolean {
     if (name === 'user' || name === 'token') return hasRole('admin');
+    if (name === 'secret') return isEditorAnywhere();
     return name === 'listener' ? hasRole('viewer') : otherPages[name]?.isOffered?.() ?? true;
 }
 
 function Navigation({ here }: { here: string }) {
     const [open, setOpen] = useState(false);
     useEffect(() => void refreshCluster('nodes=local').catch(() => undefined), []);
+    useEffect(followChanges, []);
     const link = (name: string, text: string) => <li key={name}><a href={`#/${name}`} aria-current={name === here ? 'page' : undefined} onClick={() => setOpen(false)}>{text}</a></li>;
     return (
         <nav aria-label="Console" class={open ? 'open' : ''}>
+            <a class="skip button" href="#/" onClick={e => { e.preventDefault(); document.querySelector('main')!.focus(); }}>Skip to the page</a>
             <div class="brand">
                 <a href="#/"><img src="icon.svg" alt="" width="22" height="22" /> DGate</a>
                 <button type="button" class="menu" aria-expanded={open} onClick={() => setOpen(!open)}>Menu</button>
@@ -89,7 +92,7 @@ function Navigation({ here }: { here: string }) {
             <NamespaceSelect />
             {Object.entries(GROUPS).map(([heading, names]) => <ul>{heading && <li class="caption">{heading}</li>}{names.filter(isOffered).map(name => link(name, titleOf(name)))}</ul>)}
             {me.value?.authenticated && (
-                <div class="account"><span title={me.value.author}>{me.value.author}</span> <button type="button" class="plain" onClick={() => { clearLists(); void endSession(); }}>Log out</button></div>
+                <div class="account"><span title={me.value.author}>{me.value.author}</span> <button type="button" class="plain" onClick={endSession}>Log out</button></div>
             )}
         </nav>
     );
@@ -109,7 +112,7 @@ function App() {
     return (
         <>
             <Navigation here={parts[0]} />
-            <main>
+            <main tabIndex={-1}>
                 {offline.value && <p class="offline" role="alert">{offline.value}</p>}
                 <Screen parts={parts} />
             </main>
@@ -123,6 +126,7 @@ effect(() => {
     document.title = `${[kind === 'route' ? rest[1] ?? rest[0] : rest.at(-1), titleOf(kind), 'DGate'].filter(Boolean).join(' · ')}`;
 });
 void resumeSso().then(() => {
+    void finishLogout();
     currentHash.value = location.hash;
     render(<App />, document.getElementById('app')!);
 });

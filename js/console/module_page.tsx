@@ -1,21 +1,22 @@
 // Module page: editor with inline errors, test requests and logs.
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { canWrite, message, type Fields } from './api.js';
+import { canWrite, canWriteAnywhere, message, type Fields } from './api.js';
 import { Activity } from './activity.js';
-import { check, examplePath, isBusy, isRuntimeMissing, routeLink, run, withImports, type TestRequest, type RunResult, type Problem, type Source } from './module_test.js';
+import { check, examplePath, isBusy, isRuntimeMissing, routeLink, run, sourceOf, withImports, type TestRequest, type RunResult, type Problem, type Source } from './module_test.js';
 import { Code } from './code.js';
 import type { Editor, Diagnostic } from './editor.js';
-import { kindOf, nameOf, pathOf, namespaceOf } from './kinds.js';
+import { CancelLink, EditFailure, problemsOf, useFirstProblem } from './editing.js';
+import { kindOf, nameOf, namespaceOf } from './kinds.js';
 import { targetNamespace } from './list_page.js';
-import { reload, resources } from './lists.js';
+import { resources } from './lists.js';
 import { Log } from './log.js';
-import { ErrorBox, notify } from './components.js';
-import { problemsOf, DeleteButton, ResourceFields, useResource } from './resource_page.js';
+import { ErrorBox } from './components.js';
+import { DeleteButton, ResourceFields, useResource } from './resource_page.js';
 import { FileNotice } from './source.js';
 import { decode, encode } from './format.js';
 import { jsonText, parseJson } from './json.js';
 import { isMap } from './schema.js';
-import { displayName, routeTitle } from './sites.js';
+import { displayName, moduleNamesOf, routeTitle } from './sites.js';
 import { FIRST_TEMPLATE } from './template_sources.js';
 import { TemplateSelect } from './templates.js';
 
@@ -55,6 +56,8 @@ function useCheck(namespace: string, modules: Source[], api: string | undefined,
     return { problems, state };
 }
 
+const isOwn = (p: Problem, name: string): boolean => !p.file || p.file.replace(/\.[jt]s$/, '') === name.replace(/\.[jt]s$/, '');
+
 function Problems({ problems, state, name, go }: { problems?: Problem[]; state: string; name: string; go: (p: Diagnostic) => void }) {
     return (
         <div class="problems" role="status">
@@ -63,7 +66,7 @@ function Problems({ problems, state, name, go }: { problems?: Problem[]; state: 
                 <ul>
                     {problems.map(p => (
                         <li>
-                            {p.line ? <button type="button" class="plain" onClick={() => go({ line: p.line!, column: p.column ?? 1, text: p.text })}>{p.file && p.file.replace(/\.[jt]s$/, '') !== name ? `${p.file}:` : ''}{p.line}:{p.column}</button> : null} {p.text}
+                            {p.line ? isOwn(p, name) ? <button type="button" class="plain" onClick={() => go({ line: p.line!, column: p.column ?? 1, text: p.text })}>{p.line}:{p.column}</button> : <code>{p.file}:{p.line}:{p.column}</code> : null} {p.text}
                         </li>
                     ))}
                 </ul>
@@ -84,7 +87,8 @@ function TestResponse({ result }: { result: RunResult }) {
     }
     return (
         <div class="test-response" role="status">
-            {result.status ? <p><strong class={result.status >= 500 ? 'bad' : ''}>{result.status}</strong> <span class="faint">{result.headers?.find(([n]) => n.toLowerCase() === 'content-type')?.[1]}</span></p> : <p class="error">No response.</p>}
+            {result.status ? <p><strong class={result.status >= 500 ? 'bad' : ''}>{result.status}</strong></p> : <p class="error">No response.</p>}
+            {result.headers?.length ? <pre class="faint">{result.headers.map(h => h.join(': ')).join('\n')}</pre> : null}
             {body && <pre>{body}</pre>}
             {result.log.length > 0 && <pre class="log">{result.log.map(shortLogLine).join('\n')}</pre>}
         </div>
@@ -126,7 +130,7 @@ function TestRequestForm({ namespace, modules, api, background, route }: { names
                     <label>Body<textarea rows={3} spellcheck={false} value={request.body} onInput={set('body')} /></label>
                 </details>
             </form>
-            <p class="about">Runs the code in the editor, saved or not, in a separate process{upstream ? `; requests are proxied to ${upstream}` : ''}.</p>
+            <p class="about">Runs the code in the editor, saved or not, in a separate process{upstream ? `; requests are proxied to ${upstream}` : '; an echo stands for the upstream'}.</p>
             {error !== undefined && <ErrorBox error={error} />}
             {result && <TestResponse result={result} />}
         </section>
@@ -138,27 +142,24 @@ export function ModulePage({ parts }: { parts: string[] }) {
     const r = useResource(kind, parts, { namespace: targetNamespace(), payload: encode(FIRST_TEMPLATE), scope: 'namespace' });
     const editor = useRef<Editor | undefined>(undefined);
     const value = r.value;
-    const namespace = String(value?.namespace ?? 'default');
-    const readonly = !canWrite(namespace);
+    const typed = String(value?.namespace || 'default');
+    const namespace = !r.isNew || (canWrite(typed) && resources('namespace').value.items.some(n => nameOf(n) === typed)) ? typed : targetNamespace(); // a name may be half typed
+    const readonly = r.isNew ? !canWriteAnywhere() : !canWrite(namespace);
+    const bench = useFirstProblem<HTMLDivElement>(r.failure);
     const text = useMemo(() => (value ? decode(String(value.payload ?? '')) : ''), [value?.payload]);
     const others = resources('module', namespace).value.items;
     const name = nameOf(value ?? {}) || 'module';
     const edited: Source = { name, payloadRaw: text, moduleType: String(value?.moduleType ?? 'typescript') };
-    const modules = useMemo(() => withImports(edited, others.filter(m => nameOf(m) !== name)), [text, name, edited.moduleType, others]);
+    const modules = useMemo(() => withImports([edited], others.filter(m => nameOf(m) !== name)), [text, name, edited.moduleType, others]);
     const api = typeof value?.moduleApi === 'string' ? value.moduleApi : undefined;
     const checked = useCheck(namespace, modules, api, value !== undefined && !readonly);
     const uploadErrors = problemsOf(r.failure).filter(p => p.path === 'payload').map(p => parseProblem(p.error));
     const problems = uploadErrors.length > 0 ? uploadErrors : checked.problems;
-    const diagnostics = useMemo(() => (problems ?? []).filter(p => p.line && (!p.file || p.file.replace(/\.[jt]s$/, '') === name.replace(/\.[jt]s$/, ''))) as Diagnostic[], [problems]);
+    const diagnostics = useMemo(() => (problems ?? []).filter(p => p.line && isOwn(p, name)) as Diagnostic[], [problems]);
     const routes = resources('route', namespace).value.items.filter(route => [route.modules, route.guards].flat().some(entry => (isMap(entry) ? entry.name : entry) === name) && namespaceOf(route) === namespace);
-    const save = async () => {
-        const saved = await r.save();
-        if (saved === undefined) return;
-        const { data, warnings } = saved;
-        reload('module');
-        notify(r.isNew ? `Created module ${nameOf(data)}` : 'Saved and applied', warnings);
-        if (r.isNew) location.hash = `#/${pathOf(kind, data)}`;
-    };
+    // A test request passes the other modules of the first route too.
+    const chain = moduleNamesOf(routes[0]?.modules).flatMap(each => (each === name ? [edited] : others.filter(m => nameOf(m) === each).map(sourceOf)));
+    const save = r.submit;
     const title = r.isNew ? 'New module' : displayName('module', parts[0], parts.at(-1)!);
     if (value === undefined || r.schema === undefined)
         return <div class="page">{r.failure ? <ErrorBox error={r.failure.error} /> : 'Loading …'}</div>;
@@ -168,22 +169,23 @@ export function ModulePage({ parts }: { parts: string[] }) {
                 <h1><a class="up" href="#/module">Modules</a> {title}</h1>
                 {r.isNew && <TemplateSelect text={text} choose={source => editor.current?.replace(source)} />}
                 {!r.isNew && !readonly && <DeleteButton kind={kind} r={r} />}
+                {!readonly && r.changed && <CancelLink edit={r} back="#/module" />}
                 {!readonly && <button type="button" class="main" disabled={r.busy || !r.changed} onClick={save}>{r.isNew ? 'Create module' : 'Save'}</button>}
             </header>
-            <div class="workbench">
+            <div class="workbench" ref={bench}>
                 <div class="source">
-                    {r.failure && uploadErrors.length === 0 && <ErrorBox error={r.failure.error} shown={p => p !== ''} />}
-                    <Code text={text} label={`Source of ${title}`} typescript={edited.moduleType !== 'javascript'} api={api} readonly={readonly} problems={diagnostics}
+                    {uploadErrors.length === 0 && <EditFailure edit={r} submit={save} shown={p => p !== ''} />}
+                    <Code key={r.loads} text={text} label={`Source of ${title}`} typescript={edited.moduleType !== 'javascript'} api={api} readonly={readonly} problems={diagnostics}
                         changed={next => { r.setValue({ ...value, payload: encode(next) }); r.setFailure(undefined); }} save={save} ready={e => (editor.current = e)} />
                     <Problems problems={problems} state={checked.state} name={name} go={p => editor.current?.goTo(p)} />
                 </div>
                 <aside aria-label="Module">
                     <FileNotice of={r.source} />
-                    {!r.isNew && <Activity kind={kind} value={value} />}
-                    {!r.isNew && <p class="about">{routes.length > 0 ? <>Used by {routes.map((route, i) => <>{i > 0 && ', '}<a href={routeLink(route)}>{routeTitle(route)}</a></>)}</> : 'No route uses this module.'}</p>}
-                    {!readonly && <TestRequestForm namespace={namespace} modules={modules} api={api} background={value?.background === true} route={routes[0]} />}
+                    {!r.isNew && <Activity kind={kind} value={r.stored!} />}
+                    {!r.isNew && <p class="about">{routes.length > 0 ? <>Used by {routes.map((route, i) => <>{i > 0 && ', '}<a href={routeLink(route)}>{routeTitle(route)}</a></>)}</> : resources('route', namespace).value.state === 'complete' && 'No route uses this module.'}</p>}
+                    {!readonly && <TestRequestForm namespace={namespace} modules={chain.includes(edited) && chain.length > 1 ? withImports(chain, others) : modules} api={api} background={value?.background === true} route={routes[0]} />}
                     {!r.isNew && <Log query={`namespace=${encodeURIComponent(namespace)}&module=${encodeURIComponent(name)}`} />}
-                    <details class="more" open={r.isNew}>
+                    <details class="more" open={r.isNew || problemsOf(r.failure).length > uploadErrors.length || undefined}>
                         <summary>Settings</summary>
                         <form onSubmit={e => { e.preventDefault(); void save(); }} aria-label="Settings">
                             <ResourceFields kind={kind} r={r} readonly={readonly} />

@@ -12,10 +12,10 @@ const withoutExtension = (name: string) => name.replace(/\.[jt]s$/, '');
 
 export const sourceOf = (r: Fields): Source => ({ name: nameOf(r), payloadRaw: decode(String(r.payload ?? '')), moduleType: String(r.moduleType ?? 'typescript') });
 
-/** Returns a module and its transitive imports, skipping those that do not exist. */
-export function withImports(first: Source, others: Fields[]): Source[] {
+/** Returns modules and their transitive imports, skipping those that do not exist. */
+export function withImports(first: Source[], others: Fields[]): Source[] {
     const all = new Map(others.map(r => [withoutExtension(nameOf(r)), r]));
-    const found = [first];
+    const found = [...first];
     for (let i = 0; i < found.length; i++)
         for (const name of importsOf(found[i].payloadRaw)) {
             const folder = found[i].name.split('/').slice(0, -1).join('/');
@@ -31,22 +31,12 @@ export const check = async (namespace: string, modules: Source[], moduleApi: str
 
 export interface TestRequest { method: string; path: string; headers: string; body: string }
 
-/** Extracts the values of a pattern's {name} parameters from a path. */
-export function paramsOf(pattern: string, path: string): Record<string, string> {
-    const parts = path.split('?')[0].split('/');
-    const params: Record<string, string> = {};
-    pattern.split('/').forEach((part, i) => {
-        const name = /^\{(\w+)/.exec(part)?.[1];
-        if (name && parts[i]) params[name] = decodeURIComponent(parts[i]);
-    });
-    return params;
-}
-
+/** Without an upstream, an echo stands for it. */
 export async function run(namespace: string, modules: Source[], input: TestRequest, route?: Fields, upstream?: string, moduleApi?: string, background?: boolean): Promise<RunResult> {
     const headers = Object.fromEntries(input.headers.split('\n').filter(l => l.includes(':')).map(l => [l.slice(0, l.indexOf(':')).trim(), l.slice(l.indexOf(':') + 1).trim()]));
-    const pattern = Array.isArray(route?.paths) ? String(route.paths[0]) : '';
-    const request = { method: input.method, path: input.path, headers, body: input.body || undefined, params: paramsOf(pattern, input.path) };
-    return (await call<RunResult>('POST', `module-run?namespace=${encodeURIComponent(namespace)}`, { modules, request, upstream, moduleApi, background })).data;
+    const request = { method: input.method, path: input.path, headers, body: input.body || undefined };
+    const body = { modules, request, upstream, echo: !upstream, paths: route?.paths, stripPath: route?.stripPath, moduleApi, background };
+    return (await call<RunResult>('POST', `module-run?namespace=${encodeURIComponent(namespace)}`, body)).data;
 }
 
 /** Returns an example path that matches the pattern. */

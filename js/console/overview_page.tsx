@@ -1,14 +1,16 @@
 // Overview, the landing page: what needs attention, and the traffic.
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { selectedNamespace } from './account.js';
 import { canWriteAnywhere, get, type ApiResponse } from './api.js';
 import { cluster, refreshCluster } from './nodes.js';
 import { ErrorBox } from './components.js';
 import { StatusCode, Warnings } from './indicators.js';
 import { Attempts, RetryOrder } from './job_failure.js';
+import { ago } from './format.js';
 import { kindOf } from './kinds.js';
-import { linkTo, selectedNamespace } from './list_page.js';
-import { permittedPaths, poll, reload, resources } from './lists.js';
+import { linkTo } from './list_page.js';
+import { permittedPaths, poll, resources, versionOf } from './lists.js';
 import type { RequestFailure } from './route_status.js';
 import { SourceObject } from './source.js';
 import { Traffic } from './traffic.js';
@@ -77,6 +79,7 @@ function Item({ f }: { f: Finding }): JSX.Element {
             <div>
                 <p class="what"><a href={link}>{subject}</a> <span class="faint">{[f.namespace !== 'default' && f.namespace, f.kind !== 'cluster' && f.node && `node ${f.node}`].filter(Boolean).join(', ')}</span> <SourceObject of={f.sourceObject} /></p>
                 <p>{displayText(f.message, f.namespace)}</p>
+                {f.failure && <p class="details">Last failure: <time dateTime={f.failure.time} title={f.failure.time}>{ago(f.failure.time)}</time></p>}
                 <Related of={f} />
                 {f.job && <p class="details">{f.job} <Attempts of={f} /></p>}
                 {f.hint && !f.hint.startsWith(CLI_HINT) && <p class="details">{f.hint}</p>}
@@ -123,7 +126,7 @@ function ResourceCount({ kind, query }: { kind: string; query: string }): JSX.El
     useEffect(() => {
         permittedPaths(`${kind}?${query}&limit=1`).then(paths => Promise.all(paths.map(get)))
             .then(all => setCount(all.reduce((sum, page) => sum + page.count!, 0)), () => undefined);
-    }, []);
+    }, [versionOf(kind)]);
     const hidden = kind === 'route' ? resources(kind, selectedNamespace.value).value.items.filter(isTargetOnly).length : 0;
     return <div><dt>{kindOf(kind)!.plural}</dt><dd>{count === undefined ? '–' : <a href={`#/${kind}`}>{(count - hidden).toLocaleString('en')}</a>}</dd></div>;
 }
@@ -138,7 +141,6 @@ function ClusterSummary(): JSX.Element {
 export function OverviewPage(): JSX.Element {
     const query = queryOf({ namespace: selectedNamespace.value });
     const attention = usePolled<Finding[]>(`attention?${query}&by=cause&nodes=all`, { pause: POLL_MS });
-    useEffect(() => reload('route'), []); // for the names of sites
     return (
         <>
             <header><h1>Overview</h1>{canWriteAnywhere() && <a class="button main" href="#/route/new">New route</a>}</header>

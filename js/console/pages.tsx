@@ -21,13 +21,15 @@ const PAGES = new Map<string, (p: { parts: string[] }) => JSX.Element>(Object.en
 }));
 
 export function Page({ parts: [name, ...rest] }: { parts: string[] }): JSX.Element {
-    const [Other, kind, key] = [PAGES.get(name), kindOf(name), JSON.stringify([name, rest])];
+    // The address of a resource with that name has it encoded.
+    const parts = location.hash.endsWith('/new') && rest.length === (name === 'document' ? 3 : 1) ? rest.slice(0, -1) : rest;
+    const [Other, kind, key] = [PAGES.get(name), kindOf(name), JSON.stringify([name, parts])];
     if (Other !== undefined) return <Other parts={rest} />;
-    if (name === 'route' && rest.join('/') !== 'new') {
-        const route = rest.length === 1 ? ['default', rest[0]] : rest;
+    if (name === 'route' && parts.length > 0) {
+        const route = parts.length === 1 ? ['default', parts[0]] : parts;
         return <RoutePage key={JSON.stringify(route.slice(0, 2))} parts={route} />;
     }
-    if (name === 'document' && rest.length === 3) return <DocumentPage key={key} parts={rest} />;
-    if (name === 'module') return <ModulePage key={key} parts={rest} />;
-    return kind ? <ResourcePage key={key} kind={kind} parts={rest} /> : <div class="page"><p>Page not found.</p></div>;
+    if (name === 'document' && rest.length === 3) return <DocumentPage key={key} parts={parts} />;
+    if (name === 'module') return <ModulePage key={key} parts={parts} />;
+    return kind ? <ResourcePage key={key} kind={kind} parts={parts} /> : <div class="page"><p>Page not found.</p></div>;
 }

@@ -1,11 +1,11 @@
 // CPU profile: samples the modules on this node, and shows a flame graph.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { selectedNamespace } from './account.js';
 import { call } from './api.js';
 import { Chart } from './chart.js';
 import { ErrorBox } from './components.js';
 import type { Profile } from './flame_graph.js';
-import { selectedNamespace } from './list_page.js';
 import { queryOf } from './use_api.js';
 
 const DURATIONS = [1, 5, 10, 30, 60];

@@ -1,21 +1,19 @@
 // Resource page: a form generated from the schema, the activity panel and deletion.
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { call, get, hasRole, canWriteAnywhere, isReadOnly, ApiError, type ApiResponse, type Fields, type FileSource, type Json } from './api.js';
+import { useEffect, useMemo, useState } from 'preact/hooks';
+import { call, encodePath, get, hasRole, canWriteAnywhere, isReadOnly, type Fields, type Json } from './api.js';
+import { EditForm, problemsOf, useEdit } from './editing.js';
 import { SchemaFields } from './form.js';
 import { nameOf, pathOf, type Kind } from './kinds.js';
 import { targetNamespace } from './list_page.js';
 import { reload, resources } from './lists.js';
 import { Activity } from './activity.js';
 import { Documents } from './documents.js';
-import { NewRoute } from './new_route.js';
-import { ConfirmDialog, ErrorBox, notify, ShownOnce } from './components.js';
+import { NewRoute, OF_ROUTE_TAG } from './new_route.js';
+import { ConfirmDialog, notify, ShownOnce } from './components.js';
 import { RATE_FIELDS } from './policies.js';
-import { jsonText, parseJson } from './json.js';
 import { withoutEmpty, withResets, REDACTED, mergePatch, schemaOf, type Schema } from './schema.js';
-import { displayName, routeTitle } from './sites.js';
+import { displayName, routeTitle, stringsOf } from './sites.js';
 import { FileNotice, FormSource } from './source.js';
-
-export type Failure = { error: unknown } | undefined;
 
 /** The resource kind that a field refers to, by field name. */
 const REFERENCES: Record<string, string> = { service: 'service', modules: 'module', namespace: 'namespace', namespaces: 'namespace', listeners: 'listener', credentials: 'collection', secret: 'secret' };
@@ -33,104 +31,46 @@ export function suggesterFor(namespace: string) {
 /** Fields that the form omits because the module editor shows them. */
 const OMITTED_FIELDS = ['payload', 'payloadRaw'];
 
-/**
- * Unsaved edits by resource path, with the ETag they are based on. Restored when the user returns.
- */
-const drafts = new Map<string, { etag: string; value: Fields }>();
-addEventListener('beforeunload', event => drafts.size > 0 && event.preventDefault());
+/** These fields are rejected beside the rate limit 0, which means none. */
+const OF_RATE = ['ratePeriod', 'rateBurst'];
 
-/** Hook with the editing state of a resource. A new resource has no ETag. */
+/** Hook with the editing state of a resource. A new one has no parts. */
 export function useResource(kind: Kind, parts: string[], initial: Fields) {
-    const isNew = parts.length === 1 && parts[0] === 'new';
+    const isNew = parts.length === 0;
     const [schema, setSchema] = useState<Schema>();
-    const [value, setValue] = useState<Fields | undefined>(isNew ? initial : undefined);
-    const [etag, setEtag] = useState('');
-    const [source, setSource] = useState<FileSource>();
-    const [failure, setFailure] = useState<Failure>();
-    const [busy, setBusy] = useState(false);
-    const [loads, setLoads] = useState(0); // fields with a state of their own restart after each load
-    const stored = useRef('');
-    const latest = useRef(value);
-    latest.current = value;
-    const path = kind.global ? `${kind.name}/${encodeURIComponent(parts[0])}` : `${kind.name}/${parts.map(encodeURIComponent).join('/')}`;
-    const showStored = (data: Fields, tag: string) => {
-        stored.current = jsonText(data);
-        setValue(data);
-        setEtag(tag);
-        setFailure(undefined);
-        drafts.delete(path);
+    const path = encodePath(kind.name, ...parts);
+    const inputOf = (all: Fields): Fields => {
+        const fields = withoutEmpty(Object.fromEntries(Object.entries(all).filter(([name]) => schema!.properties![name] !== undefined && !(all.rateLimit === 0 && OF_RATE.includes(name)))), schema);
+        return isNew ? fields : withResets(fields, schema!);
     };
-    const change = (next: Fields, tag = etag) => {
-        setValue(next);
-        if (isNew) return;
-        if (jsonText(next) === stored.current) drafts.delete(path);
-        else drafts.set(path, { etag: tag, value: next });
-    };
-    const read = () => get<Fields>(path).then(a => { showStored(a.data, a.etag); setSource(a.source); setLoads(n => n + 1); }, error => setFailure({ error }));
-    const open = async () => {
-        const draft = drafts.get(path);
-        await read();
-        if (draft === undefined) return;
-        setValue(draft.value);
-        setEtag(draft.etag); // do not overwrite concurrent changes
-        drafts.set(path, draft);
-        setLoads(n => n + 1);
-    };
-    useEffect(() => {
-        schemaOf(kind.name).then(setSchema, error => setFailure({ error }));
-        if (!isNew) void open();
-    }, [path]);
-    const save = async (): Promise<ApiResponse<Fields> | undefined> => {
-        const inputOf = (all: Fields): Fields => {
-            const fields = withoutEmpty(Object.fromEntries(Object.entries(all).filter(([name]) => schema!.properties![name] !== undefined)), schema);
-            return isNew ? fields : withResets(fields, schema!);
-        };
-        setBusy(true);
-        try {
-            const fields = inputOf(value!);
+    const edit = useEdit({
+        kind: kind.name, id: path, ...isNew ? { initial } : { read: () => get<Fields>(path) },
+        async write(value, precondition, base) {
+            const fields = inputOf(value);
             // Use PATCH to keep a redacted secret: the patch omits it.
             const usePatch = !isNew && Object.values(fields).includes(REDACTED);
-            const body = usePatch ? mergePatch(inputOf(parseJson(stored.current)), fields) : fields;
-            const where = isNew ? kind.name : path;
-            const response = await call<Fields>(usePatch ? 'PATCH' : 'PUT', where, body, isNew ? { 'If-None-Match': '*' } : { 'If-Match': etag });
-            const typedMeanwhile = latest.current !== value && latest.current;
-            showStored(response.data, response.etag);
-            if (typedMeanwhile) change(typedMeanwhile, response.etag);
-            reload(kind.name);
-            return response;
-        } catch (error) {
-            setFailure({ error });
-            return undefined;
-        } finally {
-            setBusy(false);
-        }
-    };
-    const remove = async () => {
-        const { warnings } = await call('DELETE', path, undefined, { 'If-Match': '*' });
-        drafts.delete(path);
+            return call<Fields>(usePatch ? 'PATCH' : 'PUT', path, usePatch ? mergePatch(inputOf(base), fields) : fields, precondition);
+        },
+    });
+    useEffect(() => void schemaOf(kind.name).then(setSchema, error => edit.setFailure({ error })), []);
+    /** Saves, and opens a new resource unless it has a token to show. */
+    const submit = async (): Promise<Fields | undefined> => {
+        const { data, warnings } = await edit.save() ?? {};
+        if (data === undefined) return undefined;
         reload(kind.name);
-        location.hash = `#/${kind.name}`;
-        notify(`Deleted ${kind.title} ${(kind.name === 'route' ? routeTitle : nameOf)(value ?? {})}`, warnings);
+        notify(isNew ? `Created ${kind.title} ${nameOf(data)}` : 'Saved and applied', warnings);
+        if (isNew && data.token === undefined) location.hash = `#/${pathOf(kind, data)}`;
+        return data;
     };
-    const changed = isNew || (value !== undefined && jsonText(value) !== stored.current);
-    const storedValue = useMemo(() => (stored.current ? parseJson<Fields>(stored.current) : undefined), [stored.current]);
-    return { isNew, schema, value, stored: storedValue, source, etag, loads, setValue: change, failure, setFailure, busy, save, remove, read, changed };
-}
-
-export const problemsOf = (failure: Failure) => (failure?.error instanceof ApiError ? failure.error.problems : []);
-
-/** Focuses the first invalid field after a failed save. */
-export function useFirstProblem(failure: Failure) {
-    const form = useRef<HTMLFormElement>(null);
-    useEffect(() => {
-        if (problemsOf(failure).length > 0) (form.current?.querySelector('[aria-invalid=true]') as HTMLElement | null)?.focus();
-    }, [failure]);
-    return form;
-}
-
-export function ConflictNotice({ failure, onReload }: { failure: Failure; onReload: () => void }) {
-    if (!(failure?.error instanceof ApiError) || failure.error.code !== 'revision_conflict') return null;
-    return <p>This resource was changed after you opened it. <button type="button" onClick={onReload}>Load the current version</button></p>;
+    const remove = async (companions: string[]) => {
+        const { warnings = [] } = await call('DELETE', path, undefined, { 'If-Match': '*' });
+        edit.discard();
+        location.hash = `#/${kind.name}`;
+        for (const other of companions) await call('DELETE', encodePath(other, ...parts)).catch(error => warnings.push(`its ${other} stays: ${error.message}`));
+        [kind.name, ...companions].forEach(reload);
+        notify(`Deleted ${kind.title} ${(kind.name === 'route' ? routeTitle : nameOf)(edit.value ?? {})}`, warnings);
+    };
+    return { ...edit, schema, submit, remove };
 }
 
 /** The form's fields: the primary ones, and the others under "More settings". */
@@ -160,13 +100,14 @@ export function ResourceFields({ kind, r, readonly }: { kind: Kind; r: ReturnTyp
 
 export function DeleteButton({ kind, r }: { kind: Kind; r: ReturnType<typeof useResource> }) {
     const [confirming, setConfirming] = useState(false);
-    const name = nameOf(r.value ?? {});
+    const name = nameOf(r.stored ?? {});
+    const companions = confirming && kind.name === 'route' ? ['service', 'module'].filter(k => resources(k, String(r.stored!.namespace)).value.items.some(o => nameOf(o) === name && stringsOf(o.tags).includes(OF_ROUTE_TAG))) : [];
     return (
         <>
             <button type="button" class="danger plain" onClick={() => setConfirming(true)}>Delete</button>
             {confirming && (
-                <ConfirmDialog title={`Delete ${kind.title} ${kind.name === 'route' && r.stored ? routeTitle(r.stored) : displayName(kind.name, r.stored?.namespace as string, name)}?`} text={r.source ? 'A reload creates it again, unless you also remove it from the configuration file.' : kind.global ? 'This cannot be undone.' : 'You can undo this on the History page.'} action="Delete"
-                    onCancel={() => setConfirming(false)} onConfirm={() => { setConfirming(false); r.remove().catch(error => r.setFailure({ error })); }} />
+                <ConfirmDialog title={`Delete ${kind.title} ${kind.name === 'route' && r.stored ? routeTitle(r.stored) : displayName(kind.name, r.stored?.namespace as string, name)}?`} text={r.source ? 'A reload creates it again, unless you also remove it from the configuration file.' : kind.global ? 'This cannot be undone.' : `${companions.map(k => `The ${k} that was created with it is deleted too. `).join('')}You can undo this on the History page.`} action="Delete"
+                    onCancel={() => setConfirming(false)} onConfirm={() => { setConfirming(false); r.remove(companions).catch(error => r.setFailure({ error })); }} />
             )}
         </>
     );
@@ -176,21 +117,12 @@ export function ResourcePage({ kind, parts }: { kind: Kind; parts: string[] }) {
     const initial: Fields = kind.global ? {} : { namespace: targetNamespace() };
     if (kind.name === 'route') initial.methods = ['*'];
     const r = useResource(kind, parts, initial);
-    const form = useFirstProblem(r.failure);
     const [token, setToken] = useState('');
-    const [quickForm, setQuickForm] = useState(kind.name === 'route' && r.isNew);
+    const [quickForm, setQuickForm] = useState(kind.name === 'route' && r.isNew && r.value!.paths === undefined);
     const namespace = kind.global ? (kind.name === 'namespace' && !r.isNew ? parts[0] : '*') : String(r.value?.namespace ?? 'default');
     const readonly = isReadOnly() || (r.isNew ? !canWriteAnywhere() : !hasRole(kind.global ? 'admin' : 'editor', namespace));
     const title = r.isNew ? `New ${kind.title}` : displayName(kind.name, parts[0], parts.at(-1)!);
-    const submit = async (event: Event) => {
-        event.preventDefault();
-        const saved = await r.save();
-        if (saved === undefined) return;
-        const { data, warnings } = saved;
-        notify(r.isNew ? `Created ${kind.title} ${nameOf(data)}` : 'Saved and applied', warnings);
-        if (typeof data.token === 'string') setToken(data.token);
-        else if (r.isNew) location.hash = `#/${pathOf(kind, data)}`;
-    };
+    const submit = () => r.submit().then(data => setToken(String(data?.token ?? '')));
     return (
         <>
             <header>
@@ -198,21 +130,13 @@ export function ResourcePage({ kind, parts }: { kind: Kind; parts: string[] }) {
                 {!r.isNew && !readonly && r.value && <DeleteButton kind={kind} r={r} />}
             </header>
             <div class="page">
-                {quickForm ? <NewRoute schema={r.schema} showAll={typed => { r.setValue({ ...r.value, ...typed }); setQuickForm(false); }} /> : token ? <ShownOnce what="Token" secret={token} back="#/token" /> : (
-                    <form ref={form} onSubmit={submit} noValidate aria-label={title}>
+                {quickForm ? <NewRoute schema={r.schema} showAll={typed => { r.setValue({ ...r.value, paths: [], ...typed }); setQuickForm(false); }} /> : token ? <ShownOnce what="Token" secret={token} back="#/token" /> : (
+                    <EditForm edit={r} submit={submit} label={title} action={readonly ? undefined : r.isNew ? `Create ${kind.title}` : 'Save'} back={`#/${kind.name}`} shown={path => r.schema?.properties?.[path.split(/[.[]/)[0]] !== undefined}>
                         <FileNotice of={r.source} />
-                        {r.failure && <ErrorBox error={r.failure.error} shown={path => r.schema?.properties?.[path.split(/[.[]/)[0]] !== undefined} />}
-                        <ConflictNotice failure={r.failure} onReload={r.read} />
                         {r.schema && r.value && <ResourceFields kind={kind} r={r} readonly={readonly} />}
-                        {!readonly && r.value && (
-                            <div class="buttons">
-                                <button class="main" disabled={r.busy || !r.changed}>{r.isNew ? `Create ${kind.title}` : 'Save'}</button>
-                                <a class="button" href={`#/${kind.name}`}>{r.changed ? 'Cancel' : 'Back'}</a>
-                            </div>
-                        )}
-                    </form>
+                    </EditForm>
                 )}
-                {!r.isNew && r.value && (kind.name === 'collection' ? <Documents collection={r.value} /> : <Activity kind={kind} value={r.value} />)}
+                {r.stored && (kind.name === 'collection' ? <Documents collection={r.stored} /> : <Activity kind={kind} value={r.stored} />)}
             </div>
         </>
     );

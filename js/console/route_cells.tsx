@@ -1,14 +1,13 @@
 // Cells of the route list: paths, guards, the target, and a site's certificate.
 import type { JSX } from 'preact';
 import type { Fields, Json } from './api.js';
-import { backendsOf } from './backends.js';
+import { resolve } from './backends.js';
 import { expiryOf, stateOf, type Certificate } from './certificate_state.js';
 import { earlyHealthOf, healthOf } from './faults.js';
 import { AccessTag } from './indicators.js';
 import { namespaceOf } from './kinds.js';
-import { keyOf } from './lists.js';
-import type { RouteStatus } from './route_status.js';
-import { isMap } from './schema.js';
+import { keyOf, resources } from './lists.js';
+import { routeStatuses, type RouteStatus } from './route_status.js';
 import { findRoute, hostsOf, isHashedModule, isOfSite, moduleNamesOf, stringsOf } from './sites.js';
 
 const URLS_SHOWN = 3;
@@ -35,39 +34,33 @@ export function Match({ route, site }: { route: Fields; site?: string }): JSX.El
 
 export const Guards = ({ route, status }: { route: Fields; status?: RouteStatus }): JSX.Element => <><AccessTag status={status} /><div class="details">{moduleNames(route, route.guards)}</div></>;
 
-function upstreamsOf(route: Fields, find: typeof healthOf): string[] {
-    const backends = backendsOf(route);
-    return backends.map(({ label, service }) => {
-        const health = service && find(service);
-        if (!health) return service ? `service ${label}` : `status ${label}`;
-        const urls = health.urls.map(u => u.url.replace(/^http:\/\//, ''));
-        const text = health.discovery?.target ?? urls.slice(0, URLS_SHOWN).join(', ') + (urls.length > URLS_SHOWN ? ` and ${urls.length - URLS_SHOWN} more` : '');
-        return backends.length > 1 ? `${label}: ${text}` : text;
-    });
+function upstreamsOf(route: Fields, reference: string, find: typeof healthOf): string {
+    const health = find(resolve(namespaceOf(route), reference)!);
+    if (!health) return `service ${reference}`;
+    const urls = health.urls.map(u => u.url.replace(/^http:\/\//, '') + (u.backup ? ' (backup)' : ''));
+    return health.discovery?.target ?? urls.slice(0, URLS_SHOWN).join(', ') + (urls.length > URLS_SHOWN ? ` and ${urls.length - URLS_SHOWN} more` : '');
 }
 
-/** Returns what responds to a route's requests, in the order in which it is tried. */
-export function targetsOf(route: Fields, find = healthOf): string[] {
-    const { redirect, respond, static: files } = (route.policies ?? {}) as Fields;
-    if (isMap(redirect)) {
-        const { to, scheme, host, port, path, prefix } = redirect as Record<string, string | undefined>;
-        return [`redirect to ${to ?? [scheme && `${scheme}://`, host, port && `:${port}`, path ?? prefix].join('')}`];
-    }
-    const status = isMap(respond) ? [`status ${String(respond.status ?? 200)}`] : [];
-    if (isMap(respond) && stringsOf(respond.unless).length === 0) return status;
-    return [...status, ...isMap(files) && files.root ? [`folder ${String(files.root)}`] : [], ...upstreamsOf(route, find)];
-}
+/** Describes the targets that the server reports, apart from modules. */
+export const targetsOf = (route: Fields, status: RouteStatus | undefined, find = healthOf): string[] => (status?.targets ?? []).filter(t => !t.module).map(t => {
+    const owner = t.inherited ? resources('namespace').value.items.find(n => n.name === route.namespace) : route;
+    const { to, scheme, host, port, path, prefix, root } = ((owner?.policies as Fields | undefined)?.[t.policy ?? ''] ?? {}) as Record<string, string | undefined>;
+    if (t.policy === 'redirect') return `redirect to ${to ?? [scheme && `${scheme}://`, host, port && `:${port}`, path ?? prefix].join('')}`;
+    if (t.service === undefined) return t.policy === 'static' ? `folder ${root}` : t.policy ?? `status ${t.status}${t.weight === undefined ? '' : ` (${t.weight})`}`;
+    const label = t.percent !== undefined ? `canary (${t.percent} %): ` : t.weight !== undefined ? `${t.service} (${t.weight}): ` : '';
+    return label + upstreamsOf(route, t.service, find);
+});
 
-export function Target({ route }: { route: Fields }): JSX.Element {
-    const [targets, modules] = [targetsOf(route, earlyHealthOf), stringsOf(route.modules).length];
-    if (targets.length === 0 && modules === 0) return <span class="faint">policies only</span>;
+export function Target({ route, status }: { route: Fields; status?: RouteStatus }): JSX.Element | null {
+    const [targets, modules] = [targetsOf(route, status, earlyHealthOf), status?.targets?.filter(t => t.module) ?? []];
+    if (targets.length === 0 && modules.length === 0) return status ? <span class="faint">none</span> : null;
     const fallbackName = stringsOf(route.tags).find(tag => tag.startsWith(FALLBACK_TAG))?.slice(FALLBACK_TAG.length);
     const fallback = fallbackName && findRoute(namespaceOf(route), fallbackName);
     return (
         <>
             {targets.map(t => <div>{breakable(t)}</div>)}
-            {modules > 0 && <div class={targets.length > 0 ? 'details' : ''}>{modules > 1 ? `${modules} modules` : 'module'} {moduleNames(route, route.modules)}</div>}
-            {fallback && <div class="details">may pass on to {targetsOf(fallback).join(', ') || fallbackName}</div>}
+            {modules.length > 0 && <div class={targets.length > 0 ? 'details' : ''}>{modules.length > 1 ? `${modules.length} modules` : 'module'} {moduleNames(route, modules.map(m => m.module!))}</div>}
+            {fallback && <div class="details">may pass on to {targetsOf(fallback, routeStatuses.value.get(keyOf(namespaceOf(route), fallbackName))).join(', ') || fallbackName}</div>}
         </>
     );
 }

@@ -1,17 +1,19 @@
 // Route page: an overview with health, failures and the chain; policies, settings and traces in tabs.
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { Address, FaultBanner } from './activity.js';
+import { FaultBanner } from './activity.js';
+import { Address } from './address.js';
 import { encodePath, canWrite, hasRole, type Fields, type FileSource } from './api.js';
-import { ErrorBox, notify, Tabs } from './components.js';
+import { ErrorBox, Tabs } from './components.js';
+import { EditForm, problemsOf } from './editing.js';
 import { FailureList } from './failures.js';
 import { faultOf, pollFaults } from './faults.js';
 import { AccessTag, HealthDot, Warnings } from './indicators.js';
 import { kindOf } from './kinds.js';
-import { reload } from './lists.js';
+import { versionOf } from './lists.js';
 import { RATE_FIELDS } from './policies.js';
 import { PolicyCards } from './policy_cards.js';
-import { ConflictNotice, DeleteButton, problemsOf, ResourceFields, suggesterFor, useFirstProblem, useResource } from './resource_page.js';
+import { DeleteButton, ResourceFields, suggesterFor, useResource } from './resource_page.js';
 import { RouteChain, type Chain } from './route_chain.js';
 import { guardNote, isHealthy, type RequestFailure, type RouteStatus } from './route_status.js';
 import { isOfSite, routeTitle } from './sites.js';
@@ -54,7 +56,7 @@ function Overview({ route, source, status }: { route: Fields; source?: FileSourc
                 {sourceOf(route) && <p><SourceObject of={sourceOf(route)} /></p>}
                 <FileNotice of={source} />
                 {route.summary && <p>{String(route.summary)}</p>}
-                <Address value={route} />
+                {status.data && <Address route={route} chain={status.data.chain} />}
                 {status.data && <RecentResponses status={status.data} />}
             </div>
             <div class="columns">
@@ -69,37 +71,23 @@ function Overview({ route, source, status }: { route: Fields; source?: FileSourc
     );
 }
 
-function Editor({ r, tab, readonly }: { r: ReturnType<typeof useResource>; tab: string; readonly: boolean }): JSX.Element {
-    const form = useFirstProblem(r.failure);
+function Editor({ r, tab, back, readonly }: { r: ReturnType<typeof useResource>; tab: string; back: string; readonly: boolean }): JSX.Element {
     const namespace = String(r.value!.namespace);
     const suggest = useMemo(() => suggesterFor(namespace), [namespace]);
     const isShown = (path: string): boolean => {
         const [field] = path.split(/[.[]/);
         return r.schema?.properties?.[field] !== undefined && (field === 'policies' || RATE_FIELDS.includes(field)) === (tab === 'policies');
     };
-    const submit = async (event: Event): Promise<void> => {
-        event.preventDefault();
-        const saved = await r.save();
-        if (saved) notify('Saved and applied', saved.warnings);
-    };
     return (
         <div class="page">
-            <form ref={form} onSubmit={submit} noValidate aria-label={tab}>
+            <EditForm edit={r} submit={r.submit} label={tab} action={readonly ? undefined : 'Save'} back={back} shown={isShown}>
                 <FileNotice of={r.source} />
-                {r.failure && <ErrorBox error={r.failure.error} shown={isShown} />}
-                <ConflictNotice failure={r.failure} onReload={r.read} />
                 {r.schema && (tab === 'settings' ? <ResourceFields kind={kindOf('route')!} r={r} readonly={readonly} /> : (
                     <FormSource.Provider value={r.source}>
                         <PolicyCards key={r.loads} schema={r.schema} value={r.value!} set={r.setValue} problems={problemsOf(r.failure)} namespace={namespace} suggest={suggest} readonly={readonly} />
                     </FormSource.Provider>
                 ))}
-                {!readonly && (
-                    <div class="buttons">
-                        <button class="main" disabled={r.busy || !r.changed}>Save</button>
-                        {r.changed && <button type="button" onClick={r.read}>Discard changes</button>}
-                    </div>
-                )}
-            </form>
+            </EditForm>
         </div>
     );
 }
@@ -109,12 +97,11 @@ export function RoutePage({ parts: [namespace, name, tab = '', trace] }: { parts
     const kind = kindOf('route')!;
     const r = useResource(kind, [namespace, name], {});
     const base = `#/route/${encodePath(namespace, name)}`;
-    const status = usePolled<Status>(r.stored && `route-status/${encodePath(namespace, name)}?nodes=all`, { version: r.etag });
+    const status = usePolled<Status>(r.stored && `route-status/${encodePath(namespace, name)}?nodes=all`, { version: `${r.etag} ${versionOf('namespace')} ${versionOf('domain')}` });
     const readonly = !canWrite(namespace);
     useEffect(pollFaults, []);
-    useEffect(() => reload('namespace'), []); // its policies are inherited
     const content = (route: Fields): JSX.Element => {
-        if (tab === 'policies' || tab === 'settings') return <Editor key={tab} r={r} tab={tab} readonly={readonly} />;
+        if (tab === 'policies' || tab === 'settings') return <Editor key={tab} r={r} tab={tab} back={base} readonly={readonly} />;
         if (tab === 'trace') return <TracePanel base={`${base}/trace`} id={trace} namespace={namespace} route={name} />;
         return <>{r.failure && <div class="intro screen"><ErrorBox error={r.failure.error} /></div>}<Overview route={route} source={r.source} status={status} /></>;
     };

@@ -37,6 +37,8 @@ export interface RouteStatus {
     node?: string;
     access: 'guarded' | 'open';
     guards: string[];
+    /** What responds, in the order in which it is tried. */
+    targets?: { status?: number; service?: string; module?: string; policy?: string; inherited?: boolean; weight?: number; percent?: number }[];
     site?: string;
     failure?: RequestFailure;
 }
@@ -56,6 +58,6 @@ export const isHealthy = (s?: RouteStatus): boolean => s?.health === 'healthy' |
 /** A guard that has only ever rejected is no fault, and no sign of health either. */
 export const guardNote = (s?: RouteStatus): string | undefined => (s?.expected && !isHealthy(s) ? `no caller admitted yet: ${s.failure?.reason}` : undefined);
 
-const GUARDS: Record<string, string | undefined> = { jwt: 'JWT', key: 'API key', basic: 'Basic', forward: 'Forward', oidc: 'OIDC', ip: 'IP filter', mtls: 'mTLS', guard: 'Guard module' };
+const GUARDS: Record<string, string | undefined> = { jwt: 'JWT', key: 'API key', basic: 'Basic', forward: 'Forward', oidc: 'OIDC', ip: 'IP filter', deny: 'Deny list', mtls: 'mTLS', guard: 'Guard module' };
 
 export const guardsOf = (s: RouteStatus): string => s.guards.map(g => GUARDS[g] ?? g).join(', ');

@@ -1,6 +1,7 @@
 // Resource schemas from the server's /openapi.json, from which the forms are generated.
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, get, type Fields, type Json } from './api.js';
+import { duration } from './format.js';
 import { ExactNumber, InvalidInput } from './json.js';
 
 export interface Schema {
@@ -80,10 +81,10 @@ export function useSchema(kind: string): Schema | undefined {
 /** Returns the schema of a member. Keys that the user chose have none. */
 export const memberOf = (s: Schema | undefined, name: string): Schema | undefined => (s && Object.hasOwn(fieldsOf(s), name) ? fieldsOf(s)[name] : undefined);
 
-/** Gives the members of a value the manual's names, for display. */
+/** Gives the members of a value the manual's names and durations their units, for display. */
 export function withAliases(value: Json | undefined, schema: Schema | undefined): Json | undefined {
     if (Array.isArray(value)) return value.map(e => withAliases(e, schema)!);
-    if (!isMap(value)) return value;
+    if (!isMap(value)) return schema && shapeOf(schema) === 'duration' && /^\d+$/.test(String(value)) ? duration(value as number) : value;
     return Object.fromEntries(Object.entries(value).map(([name, v]) => [memberOf(schema, name)?.alias ?? name, withAliases(v, memberOf(schema, name))!]));
 }
 

@@ -1,6 +1,7 @@
 // Single sign-on: sends the browser to the identity provider, and relays its response to the admin API.
 import { signal } from '@preact/signals';
-import { ApiError, call, get, logOut, me, message, openSession } from './api.js';
+import { logOut } from './account.js';
+import { ApiError, call, get, me, message, openSession } from './api.js';
 
 export interface Sso { label: string; consoleUrl: string; logoutUrl?: string }
 
@@ -58,9 +59,6 @@ export async function resumeSso(): Promise<void> {
 export async function endSession(): Promise<void> {
     const isSso = me.value?.author.startsWith('sso:') === true;
     ssoError.value = '';
-    await logOut();
-    if (!isSso) return;
-    localStorage.setItem(PROMPT_KEY, '');
-    const url = (await readSso())?.logoutUrl;
-    if (url !== undefined) location.assign(url);
+    if (isSso) localStorage.setItem(PROMPT_KEY, '');
+    await logOut(async () => (isSso ? (await readSso())?.logoutUrl : undefined));
 }

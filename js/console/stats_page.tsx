@@ -1,8 +1,9 @@
 // Statistics page: the traffic graphs, and the busiest, slowest and failing routes.
+import { selectedNamespace } from './account.js';
 import { hasRole } from './api.js';
 import { count, ms } from './format.js';
 import { Warnings } from './indicators.js';
-import { linkTo, selectedNamespace } from './list_page.js';
+import { linkTo } from './list_page.js';
 import { displayName } from './sites.js';
 import { useStats, type StatsRow } from './stats.js';
 import { Traffic } from './traffic.js';

@@ -1,10 +1,10 @@
 // Usage page: what callers have used of their quotas, with a CSV export and the reset of a count.
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import { selectedNamespace } from './account.js';
 import { call, canWriteState, send } from './api.js';
 import { ConfirmDialog, ErrorBox, notify, Tabs } from './components.js';
 import { timeLeft } from './format.js';
-import { selectedNamespace } from './list_page.js';
 import { Table, type Column } from './table.js';
 import { queryOf, usePolled } from './use_api.js';
 

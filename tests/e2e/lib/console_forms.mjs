@@ -101,6 +101,8 @@ export function installFormDriver() {
 
     globalThis.form = {
         async open(address) {
+            all('a').find((a) => a.textContent === 'Cancel')?.click();
+            await new Promise((done) => setTimeout(done));
             location.hash = '#/none';
             await until('empty page', () => one('main').textContent.includes('Page not found'));
             location.hash = `#/${address}`;
