@@ -15,7 +15,7 @@ export function Address({ route, chain }: { route: Fields; chain: Chain }): JSX.
     const [found, setFound] = useState<{ url: string; host: string; isOwn: boolean; explained: Explained }>();
     const [pattern = '/'] = stringsOf(route.paths);
     const named = hostsOf(route).length > 0 ? hostsOf(route) : chain.domains.flatMap(d => d.patterns);
-    const hosts = named.length === 0 ? [location.hostname] : named.map(h => h.replace(/^\*\./, 'any.')).filter(h => /^[\w.-]+$/.test(h)).slice(0, MAX_HOSTS);
+    const hosts = named.length === 0 ? [location.hostname] : named.toSorted((a, b) => Number(a[0] === '*') - Number(b[0] === '*')).map(h => h.replace(/^\*\./, 'any.')).filter(h => /^[\w.-]+$/.test(h)).slice(0, MAX_HOSTS);
     const listener = chain.listeners.find(l => l.protocol?.startsWith('http') && !l.missing);
     const method = stringsOf(route.methods).some(m => m === '*' || m === 'GET') ? 'GET' : stringsOf(route.methods)[0];
     const hasSample = listener !== undefined && hosts.length > 0 && !route.when && !/^~|\{\w+:/.test(pattern);

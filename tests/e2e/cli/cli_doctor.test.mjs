@@ -152,7 +152,7 @@ test('guards and the chain include what a route inherits', async () => {
             route('fixed', '/fixed', { policies: { respond: { text: 'after auth' } } })],
     });
     const guards = async (ns) => (await get(`route-status?namespace=${ns}`)).map((r) => [r.name, r.access, ...r.guards].join(' '));
-    assert.deepEqual(await guards('chain'), ['fixed guarded key', 'full guarded ip key', 'off open', 'optional open']);
+    assert.deepEqual(await guards('chain'), ['fixed guarded key', 'full guarded ip key', 'off guarded deny', 'optional open']);
     const { chain } = await get('route-status/chain/full');
     assert.deepEqual(chain.steps.map((s) => `${s.name}${s.inherited ? '*' : ''}`), ['access', 'limits', 'auth*', 'split', 'm', 'rewrite', 'compress*']);
     assert.deepEqual([chain.listeners, chain.domains, chain.disabledPolicies], [[{ protocol: 'http', port: gateway.proxyPort }], [{ name: 'chain', patterns: ['chain.test'] }], ['cors']]);
