@@ -13,7 +13,7 @@ import { cluster, NodeSelect, statsNodes } from './nodes.js';
 import type { Stats } from './stats.js';
 import { StatsSummary, Traffic } from './traffic.js';
 import { notify } from './components.js';
-import { healthOf, refreshFaults, faultOf, pollFaults } from './faults.js';
+import { healthOf, refreshFaults, faultOf, faultText, pollFaults } from './faults.js';
 
 function Upstreams({ value }: { value: Fields }) {
     const health = healthOf(value);
@@ -35,7 +35,7 @@ export function FaultBanner({ kind, value, status }: { kind: string; value: Fiel
     if (fault === undefined) return null;
     return (
         <p class={`fault ${fault.level}`} role="status">
-            {fault.text}{' '}
+            {faultText(fault)}{' '}
             {fault.disabled && kind === 'route' && canWriteState(namespaceOf(value)) && <button type="button" onClick={() => reenable(value)}>Re-enable</button>}
         </p>
     );

@@ -9,7 +9,7 @@ import { keyOf, readAll, poll } from './lists.js';
 import { routeStatuses, type RouteStatus } from './route_status.js';
 import { displayName } from './sites.js';
 
-export interface Fault { level: 'bad' | 'poor'; text: string; disabled?: boolean }
+export interface Fault { level: 'bad' | 'poor'; text: string; time?: string; disabled?: boolean }
 export interface Upstream { url: string; state: 'up' | 'down' | 'unknown'; ejected: boolean; fails: number; active: number | null; weight?: number; backup?: boolean; draining?: boolean; slowStart?: number; lastError?: { time: string; reason: string }; addresses?: Address[] }
 interface Address extends Pick<Upstream, 'state' | 'ejected' | 'fails' | 'draining' | 'lastError'> { address: string }
 interface Discovery { source: string; target: string; pending: boolean; error: { code: string; message: string } | null }
@@ -17,6 +17,9 @@ interface Health { name: string; namespace: string; urls: Upstream[]; discovery?
 interface Line { namespace: string; module?: string; text: string; time: string }
 
 const RECENT = '10m';
+
+/** A fault that rests on past requests has its time. */
+export const faultText = ({ text, time }: Fault): string => (time ? `${ago(time)}: ${text}` : text);
 
 export const healths = signal(new Map<string, Health>());
 const services = signal(new Map<string, Fault>());
@@ -36,7 +39,7 @@ function serviceFault(h: Health): Fault | undefined {
     if (error) return { level: down.length === urls.length ? 'bad' : 'poor', text: `service discovery: ${error.message}` };
     if (down.length === urls.length && down.length > 0) return { level: 'bad', text: down.length === 1 ? `upstream down: ${down[0].url}` : `all ${down.length} upstreams are down` };
     if (down.length > 0) return { level: 'poor', text: `${down.length} of ${urls.length} upstreams are down` };
-    return failing && { level: 'poor', text: `${failing.url} failed ${failing.fails === 1 ? 'once' : `${failing.fails} times in a row`}${failing.lastError ? `: ${failing.lastError.reason}` : ''}` };
+    return failing && { level: 'poor', time: failing.lastError?.time, text: `${failing.url} failed ${failing.fails === 1 ? 'once' : `${failing.fails} times in a row`}${failing.lastError ? `: ${failing.lastError.reason}` : ''}` };
 }
 
 /** The log lines come from all nodes, so the rest does not wait for them. */
@@ -63,7 +66,7 @@ export async function refreshFaults(abort?: AbortSignal): Promise<void> {
     healths.value = new Map(health.map(h => [keyOf(h.namespace, h.name), h]));
     services.value = found.services;
     routes.value = found.routes;
-    const logged = (await lines).data.filter(line => line.module).map((line): [string, Fault] => [keyOf(line.namespace, line.module!), { level: 'poor', text: `${line.text.split('\n')[0]} (${ago(line.time)})` }]);
+    const logged = (await lines).data.filter(line => line.module).map((line): [string, Fault] => [keyOf(line.namespace, line.module!), { level: 'poor', text: line.text.split('\n')[0], time: line.time }]);
     if (!abort?.aborted) modules.value = new Map([...logged, ...found.modules]);
 }
 
@@ -87,7 +90,7 @@ export const pollFaults = () => poll(refreshFaults, 5000);
 
 function responseFault({ health, failure, expected }: RouteStatus): Fault | undefined {
     if (expected || (health !== 'failing' && health !== 'rejecting' && health !== 'degraded')) return undefined;
-    return { level: health === 'failing' ? 'bad' : 'poor', text: failure ? `${health}: ${failure.reason} (${ago(failure.time)})` : health };
+    return { level: health === 'failing' ? 'bad' : 'poor', text: failure ? `${health}: ${failure.reason}` : health, time: failure?.time };
 }
 
 /** The faults of routes whose upstream fails, by namespace and upstream URL. */

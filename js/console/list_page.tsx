@@ -12,7 +12,7 @@ import { sourceColumn, sourceOf } from './source.js';
 import { jsonText } from './json.js';
 import { ago, count, ms } from './format.js';
 import { ListenerState, pollListeners } from './listener_state.js';
-import { faultOf, healthOf, healths, pollFaults } from './faults.js';
+import { faultOf, faultText, healthOf, healths, pollFaults } from './faults.js';
 import { HealthDot, Warnings } from './indicators.js';
 import { guardNote, guardsOf, isHealthy, pollRouteStatuses, routeStatuses, type RouteStatus } from './route_status.js';
 import { NodeSelect } from './nodes.js';
@@ -121,7 +121,7 @@ function Name({ kind, row, all, used }: { kind: Kind; row: Fields; all: boolean;
                 <span><a href={`#/${pathOf(kind, row)}`}>{address && <span class="host">{address}</span>}{title}</a>{all && !kind.global && namespaceOf(row) !== 'default' && <span class="faint"> {namespaceOf(row)}</span>}</span>
             </span>
             {kind.name === 'route' && <><Match route={row} site={status?.site} /><div class="narrow-only details"><Target route={row} status={status} /></div></>}
-            {fault && <div class={`reason ${fault.level}`} title={fault.text}>{fault.text}</div>}
+            {fault && <div class={`reason ${fault.level}`} title={fault.text}>{faultText(fault)}</div>}
         </>
     );
 }

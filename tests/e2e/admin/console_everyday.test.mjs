@@ -202,6 +202,27 @@ test('a new route joins a site, by keyboard alone, and pages follow the router',
     await page.locator('del', { hasText: '/moved' }).first().waitFor({ state: 'attached' }); // of the deleted route
 });
 
+test('no limit drops its period, a refused Undo says why in place, and Load more repeats nothing', { skip }, async () => {
+    await api('PATCH', 'route/default/r', { rateLimit: 5, ratePeriod: '1m' });
+    await go('route/default/r/policies');
+    await button('Edit Rate limit').click();
+    await page.locator('[name=rateLimit]').fill('0');
+    await button('Save').click();
+    await until('the limit is gone', async () => !(await api('GET', 'route/default/r')).data.rateLimit);
+
+    await go('history');
+    const change = page.locator('.change', { hasText: 'updated route r' }).nth(1);
+    await change.getByRole('button', { name: /^Undo/ }).click();
+    await change.getByRole('alert').getByText('later change').waitFor();
+
+    const documents = Array.from({ length: 101 }, (_, i) => ({ id: `d${i}`, collection: 'many', data: i }));
+    await api('POST', 'apply', { collections: [{ name: 'many' }], documents });
+    await go('collection/default/many');
+    await button('Load more').evaluate((e) => (e.click(), e.click()));
+    await button('Load more').waitFor({ state: 'detached' });
+    assert.equal(await page.locator('.documents li').count(), documents.length);
+});
+
 test('Send shows the headers of middleware without a route, and follows stripPath', { skip }, async () => {
     await go('module/new');
     await page.getByLabel('Template').selectOption('Middleware');
