@@ -156,6 +156,18 @@ static bool is_outage_over(const struct listing *l, uint64_t key, struct str ns,
            node_recoveries_since(l->node, e.upstream, e.time_ms);
 }
 
+/* series may be NULL. */
+static struct node_series_recent read_recent(const struct listing *l, const struct series *series,
+                                             struct str ns, struct str value)
+{
+    struct node_series_recent r = {0};
+    if (series != NULL)
+        r = node_series_read_recent(node_segment_series(l->node), series->slot, l->now_ms);
+    if (series != NULL && r.server_errors > 0 && is_outage_over(l, series->key, ns, value))
+        r.server_errors = 0;
+    return r;
+}
+
 static void on_route(void *user, const struct model_ref *ref, struct str value)
 {
     struct listing *l = user;
@@ -164,11 +176,7 @@ static void on_route(void *user, const struct model_ref *ref, struct str value)
     const struct series wanted = {.key = admin_failures_key(l->node, ref->ns, ref->name)};
     const struct series *found =
         l->n > 0 ? bsearch(&wanted, l->v, l->n, sizeof(*l->v), compare_keys) : NULL;
-    struct node_series_recent r = {0};
-    if (found != NULL)
-        r = node_series_read_recent(node_segment_series(l->node), found->slot, l->now_ms);
-    if (r.server_errors > 0 && is_outage_over(l, wanted.key, ref->ns, value))
-        r.server_errors = 0;
+    const struct node_series_recent r = read_recent(l, found, ref->ns, value);
     const enum route_health_state state =
         found == NULL && l->has_overflow ? ROUTE_HEALTH_UNKNOWN : classify(r);
     if (state < l->least)

@@ -79,6 +79,9 @@ static void add_values(struct page *p, json_t *change, const struct model_ref *r
 {
     struct err e = {0};
     struct str now = {0};
+    if (p->memory > FIELDS_MEMORY_MAX / 4 ||
+        !change_visibility_is_shown(&p->visibility_cache, p->read, ref))
+        return;
     if (is_created &&
         !(stored_resource_get(p->read, ref, &now) && str_eq(store_value_json(now), text)))
         return;
@@ -125,8 +128,7 @@ static void add(struct listed_entry *o, const struct model_ref *ref, struct str 
     if (before.len > 0 && after.len > 0 && p->memory <= FIELDS_MEMORY_MAX &&
         change_visibility_is_shown(&p->visibility_cache, p->read, ref))
         add_fields(p, change, ref->kind, before, after);
-    if ((before.len == 0) != (after.len == 0) && p->memory <= FIELDS_MEMORY_MAX / 4 &&
-        change_visibility_is_shown(&p->visibility_cache, p->read, ref))
+    if ((before.len == 0) != (after.len == 0))
         add_values(p, change, ref, after.len > 0 ? after : before, after.len > 0);
     if (ref->kind == MODEL_ROUTE && after.len == 0 && p->memory <= FIELDS_MEMORY_MAX)
         add_address(p, change, before);
