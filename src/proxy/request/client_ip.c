@@ -98,11 +98,16 @@ static void warn_of_front_proxy(struct proxy_request *r)
     struct proxy *p = r->proxy;
     p->has_warned_of_proxy = true;
     if (p->options.node != NULL && claim_warning(p->options.node)) {
+        const struct http_header *f =
+            trusted_proxies_find_claiming_header(&r->down->request->headers);
+        const bool is_default = f->id == HTTP_HEADER_X_FORWARDED_FOR;
+        const struct str name = is_default ? STR("X-Forwarded-For") : f->name;
         log_warn("proxy",
-                 "ignoring X-Forwarded-For from %.*s, so all its clients count as one; if it is "
-                 "your proxy, add it to proxy.trusted_proxies%s",
-                 STR_ARG(r->client),
-                 r->down->listener_port != 0 ? " or the listener's trustedProxies" : "");
+                 "ignoring %.*s from %.*s, so all its clients count as one; if it is "
+                 "your proxy, add it to proxy.trusted_proxies%s%s",
+                 STR_ARG(name), STR_ARG(r->client),
+                 r->down->listener_port != 0 ? " or the listener's trustedProxies" : "",
+                 is_default ? "" : ", and name that header in client_ip_header");
     }
 }
 
@@ -142,7 +147,7 @@ enum proxy_action client_ip_resolve(struct proxy_request *r)
         return t->header_id == HTTP_HEADER_X_FORWARDED_FOR ? find_claims(r, client.hops)
                                                            : PROXY_NEXT;
     }
-    return t->header[0] != '\0' && http_head_find(headers, HTTP_HEADER_X_FORWARDED_FOR) != NULL
+    return t->header[0] != '\0' && trusted_proxies_find_claiming_header(headers) != NULL
                ? find_claims(r, 0)
                : PROXY_NEXT;
 }

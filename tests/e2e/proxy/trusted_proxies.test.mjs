@@ -121,6 +121,14 @@ test('an unlisted proxy passes an allow list only with all clients that it names
     assert.deepEqual(await statuses(ports.plain, PROXY, `${OUTSIDE}, ${NEAR}`), REJECTED);
     assert.deepEqual(await statuses(ports.layer4, CLIENT, OUTSIDE), ADMITTED, 'clientIpHeader: none');
     assert.equal((await get(ports.plain, '/blocked', { 'X-Forwarded-For': OUTSIDE })).status, 403);
+
+    const allow = async (localAddress, headers) => (await request(`http://127.0.0.1:${ports.plain}/allow`, { localAddress, headers })).status;
+    for (const [name, valueOf] of [['X-Real-IP', (client) => client], ['Forwarded', (client) => `for=${client};proto=https`]]) {
+        for (const peer of [CLIENT, PROXY]) assert.deepEqual([await allow(peer, { [name]: valueOf(NEAR) }), await allow(peer, { [name]: valueOf(OUTSIDE) })], [200, 403], name);
+        const both = { [name]: valueOf(OUTSIDE), 'X-Forwarded-For': NEAR };
+        assert.deepEqual([await allow(CLIENT, both), await allow(PROXY, both)], [403, 200], name);
+    }
+    assert.equal(await allow(CLIENT, { Forwarded: 'proto=https' }), 200);
 });
 
 test('proxy.allow_list checks the clients of an unlisted proxy, unless client_ip_header is none', async () => {

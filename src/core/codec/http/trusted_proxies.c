@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "core/base/container.h"
 #include "core/codec/http/forwarded.h"
 #include "core/codec/http/forwarded_element.h"
 
@@ -124,24 +125,56 @@ bool trusted_proxies_find_client(const struct trusted_proxies *t, struct str pee
     return true;
 }
 
+/* Appends the claims in one header. */
+static void read_claims(struct cursor *c, struct str client, struct trusted_proxies_claims *ret)
+{
+    struct forwarded_element element;
+    struct ip_address sender;
+    if (!read_previous(c, &element) || !ip_address_parse(client, &sender))
+        return;
+    while (ret->n < TRUSTED_PROXIES_HOPS_MAX && ip_address_is_private(&sender)) {
+        /* An element of Forwarded need not name a client. */
+        if (element.client.len > 0) {
+            const bool is_valid =
+                ret->n + 1 < TRUSTED_PROXIES_HOPS_MAX && ip_address_parse(element.client, &sender);
+            ret->v[ret->n++] = is_valid ? element.client : STR("0.0.0.0");
+            if (!is_valid)
+                return;
+        }
+        if (!read_previous(c, &element))
+            return;
+    }
+}
+
+const struct http_header *trusted_proxies_find_claiming_header(const struct http_headers *headers)
+{
+    const struct http_header *other = NULL;
+    for (uint32_t i = 0; i < headers->n; i++) {
+        const struct http_header *f = &headers->v[i];
+        if (f->id == HTTP_HEADER_X_FORWARDED_FOR)
+            return f;
+        if (f->id == HTTP_HEADER_X_REAL_IP || f->id == HTTP_HEADER_FORWARDED)
+            other = f;
+    }
+    return other;
+}
+
 void trusted_proxies_find_claims(struct str client, const struct http_headers *headers,
                                  uint32_t skipped, struct trusted_proxies_claims *ret)
 {
-    static const struct trusted_proxies standard = {.header_id = HTTP_HEADER_X_FORWARDED_FOR};
-    struct cursor c = {.trust = &standard, .headers = headers, .line = headers->n};
-    struct forwarded_element element;
-    struct ip_address sender;
+    static const struct trusted_proxies formats[] = {{.header_id = HTTP_HEADER_X_FORWARDED_FOR},
+                                                     {.header_id = HTTP_HEADER_X_REAL_IP},
+                                                     {.header_id = HTTP_HEADER_FORWARDED}};
+    /* A proxy that writes one of them passes on the others, so none may hide another. Once a
+     * trusted proxy has named the client, the others may name that proxy or the one before it. */
+    const size_t count = skipped == 0 ? ARRAY_LEN(formats) : 1;
     ret->n = 0;
-    for (uint32_t i = 0; i < skipped; i++)
-        (void)read_previous(&c, &element);
-    if (!read_previous(&c, &element) || !ip_address_parse(client, &sender))
-        return;
-    while (ip_address_is_private(&sender)) {
-        const bool is_valid =
-            ret->n + 1 < TRUSTED_PROXIES_HOPS_MAX && ip_address_parse(element.client, &sender);
-        ret->v[ret->n++] = is_valid ? element.client : STR("0.0.0.0");
-        if (!is_valid || !read_previous(&c, &element))
-            return;
+    for (size_t i = 0; i < count; i++) {
+        struct cursor c = {.trust = &formats[i], .headers = headers, .line = headers->n};
+        struct forwarded_element element;
+        for (uint32_t k = 0; k < skipped; k++)
+            (void)read_previous(&c, &element);
+        read_claims(&c, client, ret);
     }
 }
 

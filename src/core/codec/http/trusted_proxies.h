@@ -55,8 +55,12 @@ bool trusted_proxies_find_client(const struct trusted_proxies *t, struct str pee
                                  struct trusted_proxies_client *ret)
     __attribute__((warn_unused_result));
 
+/* Returns X-Forwarded-For, or else X-Real-IP or Forwarded; or NULL. */
+const struct http_header *trusted_proxies_find_claiming_header(const struct http_headers *headers);
+
 /* Reads X-Forwarded-For backward, after its last skipped entries, while the sender of an entry has
- * a private address. An entry that is no address, and the rest of a longer list, count as 0.0.0.0. */
+ * a private address. If skipped is 0, it reads X-Real-IP and Forwarded likewise. An entry that is no
+ * address, and the rest of a longer list, count as 0.0.0.0. */
 void trusted_proxies_find_claims(struct str client, const struct http_headers *headers,
                                  uint32_t skipped, struct trusted_proxies_claims *ret);
 
