@@ -279,7 +279,7 @@ test("a proxy's headers separate users and URLs, but not addresses or requests",
         const get = (value) => gateway.proxy(`/${round}/${name}`, { headers: { [name]: value } });
         return (await get('ada')).text === (await get('bob')).text;
     };
-    const users = ['Remote-User', 'remote_user', 'X-Forwarded-User', 'X-Auth-Request-Email', 'Tailscale-User-Login', 'Cf-Access-Authenticated-User-Email'];
+    const users = ['X-User', 'X-Email', 'Remote-User', 'remote_user', 'X-Forwarded-User', 'X-Auth-Request-Email', 'Tailscale-User-Login', 'Cf-Access-Authenticated-User-Email'];
     const urls = ['X-Original-URL', 'X-Forwarded-Prefix'];
     const others = ['CF-Ray', 'CF-Connecting-IP', 'X-Forwarded-For', 'X-Forwarded-Server', 'True-Client-IP'];
     for (const name of [...users, ...urls, ...others]) assert.equal(await isShared(name), others.includes(name), name);
