@@ -58,6 +58,11 @@ test('only byStatus makes an error cacheable', () => withUpstream(upstream, (url
     await put({ set: { 'cache-control': YEAR }, add: { Expires: FUTURE }, byStatus: [{ status: 410, set: { 'Cache-Control': YEAR } }] });
     for (const path of ['/200', '/308']) assert.deepEqual(await seen(path), [YEAR, FUTURE, 'max-age=60', '1']);
     for (const [path, control] of [['/400', 'max-age=600'], ['/reset', undefined], ['/410', YEAR]]) assert.deepEqual(await seen(path), [control, undefined, undefined, '1']);
+    assert.deepEqual(await seen('/302'), [YEAR, FUTURE, 'max-age=60', '1']);
+    const forward = { url: `${url}/401`, signInUrl: '/login' };
+    await gateway.put('route', { name: 'login', paths: ['/guarded'], service: 's', policies: { auth: { forward }, headers: { response: { set: { 'Cache-Control': YEAR } } } } });
+    const login = await gateway.proxy('/guarded', { headers: { Accept: 'text/html' } });
+    assert.deepEqual([login.status, login.headers['cache-control'], login.headers['cdn-cache-control']], [302, 'no-store', undefined]);
     for (const [value, applies] of [['no-store', true], ['no-cache', true], ['private', true], ['public, max-age=0', true], ['private, max-age=9', false], ['public', false], ['max-age=0, s-maxage=9', false]]) {
         await put({ set: { 'Cache-Control': value, Expires: PAST } });
         assert.deepEqual((await seen('/500')).slice(0, 2), [applies ? value : 'max-age=600', PAST], value);

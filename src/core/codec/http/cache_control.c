@@ -117,6 +117,14 @@ static bool directives_permit_reuse(struct str value)
     return c.max_age != 0 && c.s_maxage != 0 && !c.is_private;
 }
 
+bool cache_control_is_transient(unsigned status, const struct http_headers *headers)
+{
+    if (headers == NULL || (status != 302 && status != 303 && status != 307))
+        return status >= 400;
+    const struct cache_control c = cache_control_parse(headers);
+    return c.no_store || c.no_cache || (c.max_age <= 0 && (c.is_private || c.max_age == 0));
+}
+
 bool cache_control_permits_reuse(struct str name, struct str value)
 {
     int64_t end_s = 0;

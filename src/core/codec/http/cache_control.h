@@ -33,6 +33,10 @@ void cache_control_add(struct cache_control *c, struct str value);
 /* Parses and merges all Cache-Control headers. */
 struct cache_control cache_control_parse(const struct http_headers *headers);
 
+/* Returns true for a response that a rule for all responses must not make cacheable: an error, or a
+ * temporary redirect that forbids caching, as one to a login does. headers may be NULL. */
+bool cache_control_is_transient(unsigned status, const struct http_headers *headers);
+
 /* Returns true for a response header, such as Cache-Control or Expires, whose value could let a
  * cache reuse the response. */
 bool cache_control_permits_reuse(struct str name, struct str value);

@@ -4,6 +4,7 @@
 
 #include "config/model/routes/backends.h"
 #include "core/base/mem.h"
+#include "core/codec/http/cache_control.h"
 #include "proxy/policies/headers/headers_config.h"
 #include "proxy/policies/headers/secret_headers.h"
 #include "proxy/policies/headers/status_headers.h"
@@ -76,7 +77,7 @@ static bool apply_row(const struct proxy_request *r, const struct row *row, enum
         headers_config_remove(h, fields); /* any value may be a credential */
         return true;
     }
-    const bool fits = d == RESPONSE && r->response.head_status >= 400
+    const bool fits = d == RESPONSE && cache_control_is_transient(r->response.head_status, fields)
                           ? headers_config_apply_to_error(h, request_variable_find, r, a, fields)
                           : headers_config_apply(h, request_variable_find, r, a, fields);
     return fits && (d == REQUEST || row->by_status == NULL ||

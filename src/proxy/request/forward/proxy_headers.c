@@ -390,11 +390,12 @@ static bool set_alt_svc(const struct proxy_request *r, bool globals, struct http
 }
 
 /* Sets *ret to the global headers of the response. They do not make an error cacheable. */
-static bool select_globals(const struct proxy_request *r, struct http_headers *ret)
+static bool select_globals(const struct proxy_request *r, const struct http_headers *from,
+                           struct http_headers *ret)
 {
     const struct http_headers *all = &r->proxy->global_headers;
     *ret = *all;
-    if (r->response.head_status < 400)
+    if (!cache_control_is_transient(r->response.head_status, from))
         return true;
     if (!reserve(ret, &r->down->arena, all->n))
         return false;
@@ -411,7 +412,7 @@ static bool copy_response(const struct proxy_request *r, const struct http_heade
     const struct proxy *p = r->proxy;
     struct http_headers global = {0};
     bool globals = r->service != NULL && p->global_headers.n > 0;
-    if (globals && !select_globals(r, &global))
+    if (globals && !select_globals(r, from, &global))
         return false;
     bool has_date = globals && http_head_find(&global, HTTP_HEADER_DATE) != NULL;
     const bool keeps_id = r->service != NULL && r->service_model->keep_request_id;
