@@ -93,6 +93,9 @@ for (const [kind, text] of Object.entries(kinds)) {
 const demanded = tests.filter((test) => (test.kind ?? 'required') === 'required');
 const unexpected = demanded.filter((test) => failed(ours, test) && !KNOWN.has(test.id));
 for (const test of unexpected) console.log(`FAILED: ${test.id}: ${test.name}: ${JSON.stringify(ours[test.id])}`);
+// A busy machine can fail a setup, because entries live only for seconds.
+for (const test of demanded.filter((test) => !passed(ours, test) && !failed(ours, test)))
+    console.log(`no result: ${test.id}: ${JSON.stringify(ours[test.id])}, depends on ${test.depends_on ?? 'nothing'}`);
 for (const id of KNOWN.keys()) if (ours[id] === true) console.log(`passes, so it needs no excuse: ${id}`);
 if (process.argv.includes('--all'))
     for (const test of tests.filter((test) => test.kind !== undefined && test.kind !== 'required' && !passed(ours, test)))
