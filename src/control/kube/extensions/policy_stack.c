@@ -1,5 +1,6 @@
 #include "control/kube/extensions/policy_stack.h"
 
+#include "config/model/policies/policies_sum.h"
 #include "control/kube/extensions/policy_crd.h"
 #include "core/base/container.h"
 #include "core/codec/ip_address.h"
@@ -103,6 +104,26 @@ static json_t *within_lock(const struct policy_stack *s, const char *name, const
     return allowed;
 }
 
+/* Returns the value that a section has with a more specific one. The caller owns it. */
+static json_t *add_up(const struct policy_stack *s, const char *name, const json_t *value)
+{
+    const json_t *wider = json_object_get(s->sections, name);
+    if (!json_is_object(wider) || !json_is_object(value))
+        return json_share(value);
+    if (strcmp(name, "headers") == 0) {
+        /* Secrets are looked up in the namespace of the last Policy, so only its own stay. */
+        json_t *all = json_object();
+        policies_sum_headers(all, wider, false);
+        policies_sum_headers(all, value, true);
+        return all;
+    }
+    /* The access of another object is either locked, or may be replaced. */
+    const bool is_own =
+        json_path_int(json_object_get(s->origins, name), "kind", -1) == s->level_kind;
+    return strcmp(name, "access") == 0 && is_own ? policies_sum_access(wider, value)
+                                                 : json_share(value);
+}
+
 static bool add_section(struct policy_stack *s, struct kube_key policy, const json_t *result,
                         const char *name, const json_t *value)
 {
@@ -119,6 +140,7 @@ static bool add_section(struct policy_stack *s, struct kube_key policy, const js
         json_put_int(origin, "level", s->level);
         return allowed != NULL;
     }
+    json_put(s->sections, name, add_up(s, name, value));
     origin = json_pack("{s:s, s:s, s:i, s:i}", "ns", policy.ns, "name", policy.name, "level",
                        s->level, "kind", (int)s->level_kind);
     if ((s->level_kind == KUBE_GATEWAY || s->level_kind == KUBE_LISTENER_SET ||
@@ -127,7 +149,6 @@ static bool add_section(struct policy_stack *s, struct kube_key policy, const js
         !json_has_string(json_path_get(result, "allowOverride"), name))
         json_put_int(origin, "lockedBy", s->level_kind);
     json_put(s->origins, name, origin);
-    json_put_shared(s->sections, name, value);
     return true;
 }
 

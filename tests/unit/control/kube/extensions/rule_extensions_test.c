@@ -97,6 +97,15 @@ static void test_precedence(void **state)
               "{type: RequestHeaderModifier, requestHeaderModifier: {set: [{name: A, value: b}]}}")
               POLICY("p", ON_GATEWAY "headers: {request: {remove: [X-User]}}"),
           RESOURCE "{policies: {headers: {request: {set: {A: b}, remove: [X-User]}}}}"}},
+        {"the headers of Policies add up, until one disables them",
+         {ROUTE("") POLICY("g", ON_GATEWAY "headers: {request: {remove: [X-User], set: {A: g}}}")
+              POLICY("r", ON_ROUTE "headers: {request: {set: {A: r}}}"),
+          RESOURCE "{policies: {headers: {request: {set: {A: r}, remove: [X-User]}}}}",
+          POLICY("r", ON_ROUTE "disable: [headers]"), RESOURCE "{policies: null}"}},
+        {"a rule's deny list keeps the allow list of its route",
+         {ROUTE(FILTER("Policy", "x")) POLICY("x", "access: {deny: [10.0.0.2]}")
+              POLICY("r", ON_ROUTE "access: {allow: [10.0.0.0/8], deny: [10.0.0.1]}"),
+          RESOURCE "{policies: {access: {allow: [10.0.0.0/8], deny: [10.0.0.1, 10.0.0.2]}}}"}},
         {"missing targets",
          {POLICY("a", ON("HTTPRoute", "none") TEXT("a")) POLICY(
               "b", "targetRefs: [{kind: Gateway, name: main, sectionName: none}], " TEXT("b")),
