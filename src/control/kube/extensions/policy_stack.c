@@ -104,12 +104,27 @@ static json_t *within_lock(const struct policy_stack *s, const char *name, const
     return allowed;
 }
 
+/* The body limit is independent of the other limits, which share fields such as limitBy. */
+static json_t *add_up_limits(const json_t *wider, const json_t *own)
+{
+    json_t *all = json_deep_copy(own);
+    const json_t *body = json_object_get(own, "maxRequestBody");
+    const bool has_only_body = body != NULL && json_object_size(own) == 1;
+    json_each_member (key, value, wider) {
+        if (strcmp(key, "maxRequestBody") == 0 ? body == NULL : has_only_body)
+            json_put_shared(all, key, value);
+    }
+    return all;
+}
+
 /* Returns the value that a section has with a more specific one. The caller owns it. */
 static json_t *add_up(const struct policy_stack *s, const char *name, const json_t *value)
 {
     const json_t *wider = json_object_get(s->sections, name);
     if (!json_is_object(wider) || !json_is_object(value))
         return json_share(value);
+    if (strcmp(name, "limits") == 0)
+        return add_up_limits(wider, value);
     if (strcmp(name, "headers") == 0) {
         /* Secrets are looked up in the namespace of the last Policy, so only its own stay. */
         json_t *all = json_object();

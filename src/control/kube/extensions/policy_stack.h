@@ -1,9 +1,8 @@
 /* Policy stack: combines the Policies of a rule or Ingress, from the least specific to the most specific.
  *
- * A more specific section replaces another as a whole, but headers add up, and so does the access
- * of one object. On one level, the oldest Policy wins. The
- * auth and access of a Gateway, ListenerSet or IngressClass stay unless their Policy has
- * allowOverride; access may always be narrowed. */
+ * A more specific section replaces another as a whole, but headers, limits and the access of one
+ * object add up. On one level, the oldest Policy wins. The auth and access of a Gateway, ListenerSet
+ * or IngressClass stay unless their Policy has allowOverride; access may always be narrowed. */
 #ifndef CONTROL_KUBE_EXTENSIONS_POLICY_STACK_H
 #define CONTROL_KUBE_EXTENSIONS_POLICY_STACK_H
 

@@ -106,6 +106,12 @@ static void test_precedence(void **state)
          {ROUTE(FILTER("Policy", "x")) POLICY("x", "access: {deny: [10.0.0.2]}")
               POLICY("r", ON_ROUTE "access: {allow: [10.0.0.0/8], deny: [10.0.0.1]}"),
           RESOURCE "{policies: {access: {allow: [10.0.0.0/8], deny: [10.0.0.1, 10.0.0.2]}}}"}},
+        {"a body limit and a rate keep each other",
+         {ROUTE("") POLICY("g", ON_GATEWAY "limits: {rateLimit: 5, maxRequestBody: 10}")
+              POLICY("r", ON_ROUTE "limits: {maxRequestBody: 20}"),
+          RESOURCE "{rateLimit: 5, maxRequestBody: 20}",
+          POLICY("r", ON_ROUTE "limits: {maxConcurrent: 3}"),
+          RESOURCE "{rateLimit: null, maxConcurrent: 3, maxRequestBody: 10}"}},
         {"missing targets",
          {POLICY("a", ON("HTTPRoute", "none") TEXT("a")) POLICY(
               "b", "targetRefs: [{kind: Gateway, name: main, sectionName: none}], " TEXT("b")),
