@@ -160,6 +160,8 @@ test('guards and the chain include what a route inherits', async () => {
     await apply('mtls', { domains: [{ name: 'd', patterns: ['mtls.test'], clientCa: ca.cert }], routes: [route('r', '/r')] });
     assert.deepEqual(await guards('mtls'), ['r guarded mtls']);
     await gateway.put('domain', { namespace: 'mtls', name: 'e', patterns: ['plain.test'] });
+    assert.deepEqual(await guards('mtls'), ['r guarded mtls']);
+    await gateway.put('route', route('r', '/r', { namespace: 'mtls', tags: ['accept:mtls_bypass'] }));
     assert.deepEqual(await guards('mtls'), ['r open']);
 });
 

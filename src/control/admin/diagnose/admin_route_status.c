@@ -69,6 +69,14 @@ static bool has_deny_list(const struct model_route *route, const json_t *namespa
             json_array_size(json_object_get(access, "denyCountries")) > 0);
 }
 
+static void add_strings(struct model_strings *list, const json_t *array)
+{
+    json_each (item, array) {
+        const struct str text = json_text_str(item);
+        vec_push(list, mem_dup(text.p, text.len));
+    }
+}
+
 static json_t *row_of(struct listing *l, const struct model_ref *ref, struct str value)
 {
     char key[KEY_SIZE];
@@ -86,15 +94,14 @@ static json_t *row_of(struct listing *l, const struct model_ref *ref, struct str
     json_t *route = json_text_parse(text, NULL);
     struct model_route fields = {.policies = json_object_get(route, "policies"),
                                  .guards = json_object_get(route, "guards"),
+                                 .match.when = json_object_get(route, "when"),
                                  .default_ports = json_get_bool(route, "defaultPorts")};
-    const json_t *hosts = json_object_get(route, "hosts");
-    json_each (item, hosts) {
-        const struct str host = json_text_str(item);
-        vec_push(&fields.match.hosts, mem_dup(host.p, host.len));
-    }
+    add_strings(&fields.match.hosts, json_object_get(route, "hosts"));
+    add_strings(&fields.tags, json_object_get(route, "tags"));
     json_t *guards =
         route_guards_of(&l->guards, ref->ns, &fields, json_object_get(route, "listeners"));
     model_strings_finish(&fields.match.hosts);
+    model_strings_finish(&fields.tags);
     if (has_deny_list(&fields, l->guards.namespace) && !json_text_has_name(guards, STR("ip")))
         json_push(guards, json_string("deny"));
     json_put(row, "targets", route_targets_of(route, l->guards.namespace));

@@ -1,6 +1,7 @@
 #include "control/admin/diagnose/route_guards.h"
 
 #include "config/model/policies/restrictions.h"
+#include "config/routing/guard_claim.h"
 #include "control/admin/diagnose/node_gather.h"
 #include "core/codec/json/json_access.h"
 #include "state/change/stored_resource.h"
@@ -61,7 +62,8 @@ static bool requires_mtls(struct route_guards *g, const json_t *listeners,
         if (json_is_null(mtls) ? !by_domains : !json_is_true(mtls))
             return false;
     }
-    return (json_array_size(listeners) > 0 && !route->default_ports) || by_domains;
+    return (json_array_size(listeners) > 0 && !route->default_ports) || by_domains ||
+           (mtls_hosts_has_required(&g->hosts) && guard_claim_follows_domains(route));
 }
 
 json_t *route_guards_of(struct route_guards *g, struct str ns, const struct model_route *route,

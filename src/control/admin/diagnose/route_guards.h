@@ -18,7 +18,7 @@ struct route_guards {
 
 void route_guards_finish(struct route_guards *g);
 
-/* Returns a new array of names. route needs only policies, guards, hosts and default_ports. listeners may be
+/* Returns a new array of names. route needs only policies, guards, hosts, when, tags and default_ports. listeners may be
  * NULL. */
 json_t *route_guards_of(struct route_guards *g, struct str ns, const struct model_route *route,
                         const json_t *listeners);

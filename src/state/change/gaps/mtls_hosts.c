@@ -87,6 +87,11 @@ static bool covers(struct mtls_hosts *m, const char *text)
     return is_covered;
 }
 
+bool mtls_hosts_has_required(const struct mtls_hosts *m)
+{
+    return m->required_count > 0;
+}
+
 bool mtls_hosts_cover(struct mtls_hosts *m, const struct model_strings *hosts)
 {
     if (m->required_count == 0)

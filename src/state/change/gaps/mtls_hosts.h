@@ -38,6 +38,9 @@ bool mtls_hosts_add_stored(struct mtls_hosts *m, struct str text);
 /* Returns true if a stored domain or listener requires one. */
 bool mtls_hosts_is_required(const json_t *resource);
 
+/* Returns true if any domain requires one. */
+bool mtls_hosts_has_required(const struct mtls_hosts *m);
+
 /* Returns true if all of a route's hosts surely require one. The empty list stands for any host. */
 bool mtls_hosts_cover(struct mtls_hosts *m, const struct model_strings *hosts);
 
