@@ -29,7 +29,7 @@ before(async () => {
     gateway = await new Gateway({
         workers: 1, admin: { ...ADMIN, port: await freePort() }, proxy: { tls: { port: 0 } }, acme: { directory: `https://127.0.0.1:${port}/` },
         namespaces: [{ name: 'docker', tags: TAGS }],
-        sites: { 'http://file.test': { respond: 202 }, 'http://near.test': { namespace: 'docker', respond: 202 } },
+        sites: { 'http://file.test': { respond: 202 }, 'http://near.test': { namespace: 'docker', respond: 202, '/admin': { access: '192.0.2.1' } } },
     }, { env: clock.env }).start();
     provider = startProvider(docker, gateway, clock.env);
 });
@@ -354,6 +354,17 @@ test('labels name nothing outside their container, and take no host from the fil
     }
     for (const host of ['file.test', 'near.test']) assert.equal((await visit(`${host}/a`)).status, 202);
     for (const container of all) docker.remove(container);
+});
+
+test("no label opens a site's guarded path", async () => {
+    const all = [
+        run('opener', router('opener', 'Host(`near.test`) && PathPrefix(`/admin/a`)', { priority: '1000' })),
+        run('hostless', router('hostless', 'PathPrefix(`/admin/b`)', { priority: '1000' })),
+        run('twin', { 'dgate.site': 'http://near.test', 'dgate./admin/c.access': 'false' }),
+    ];
+    assert.deepEqual(await statusesOf('near.test/admin/a', 'near.test/admin/b', 'near.test/admin/c', 'near.test/a'), [403, 403, 403, 202]);
+    for (const container of all) docker.remove(container);
+    await settle();
 });
 
 test('a guarded router outlasts its container and the provider, until its route is deleted', async () => {
