@@ -39,7 +39,12 @@ static const char *provider_of(const struct model_strings *tags)
 {
     if (tag_after(tags, "docker:Container/") != NULL)
         return "docker";
-    return tag_after(tags, "kubernetes:") != NULL ? "kubernetes" : NULL;
+    for (size_t i = 0; i < tags->n; i++) {
+        const struct str tag = str_of(tags->v[i]); /* kubernetes:KIND/NAMESPACE/NAME */
+        if (str_starts(tag, STR("kubernetes:")) && str_contains(tag, STR("/")))
+            return "kubernetes";
+    }
+    return NULL;
 }
 
 bool guard_claim_is_provided(const struct model_route *route)
@@ -109,6 +114,16 @@ struct path_pattern *guard_claim_cover(struct path_pattern *p, enum guard_claim_
     if (reach == GUARD_CLAIM_BELOW)
         return path_cover_create(p);
     return reach == GUARD_CLAIM_PAGES ? path_pattern_ref(p) : NULL;
+}
+
+bool guard_claim_is_beside_site(const struct model_route *route, const struct model_route *guarded)
+{
+    bool shares_host = false;
+    for (size_t i = 0; i < route->match.hosts.n; i++)
+        shares_host |= model_strings_has(&guarded->match.hosts, route->match.hosts.v[i]);
+    return shares_host && route->listeners.n + guarded->listeners.n == 0 &&
+           tag_after(&guarded->tags, "from-site:") != NULL &&
+           tag_after(&route->tags, "from-site:") == NULL;
 }
 
 bool guard_claim_follows_domains(const struct model_route *route)
@@ -214,14 +229,6 @@ static bool has_own_clients(const struct guard_claim *c)
            json_equal(clients, route_match_clients(c->guarded->match.when)) == 0;
 }
 
-static bool is_exempt(const struct guard_claim *c)
-{
-    const struct model_route *own = c->own.route;
-    return is_same_route(own, c->guarded) || has_tag(own, RESTRICTIONS_BYPASS_TAG) ||
-           (c->guarded->match.hosts.n == 0 && own->match.hosts.n > 0) || is_other_site(c) ||
-           is_left_to_source(own, &c->guarded->tags) || (c->pattern != NULL && has_own_clients(c));
-}
-
 static bool has_wider_hosts(const struct guard_claim *c)
 {
     return c->own.route->match.hosts.n == 0 && c->guarded->match.hosts.n > 0;
@@ -234,8 +241,21 @@ static bool is_wider(const struct guard_claim *c)
                               : path_cover_is_wider(c->pattern, c->mark->pattern);
 }
 
-/* A site's routes also have the guards that they only inherit. It gives those that its paths add to the
- * requests below them, through further routes. */
+/* A translator writes the tag for a rewrite, and not for the guards that others add below it. */
+static bool accepts_bypass(const struct guard_claim *c)
+{
+    return has_tag(c->own.route, RESTRICTIONS_BYPASS_TAG) &&
+           (c->pattern == NULL || !is_translated(c->own.route) || !is_wider(c));
+}
+
+static bool is_exempt(const struct guard_claim *c)
+{
+    const struct model_route *own = c->own.route;
+    return is_same_route(own, c->guarded) || accepts_bypass(c) ||
+           (c->guarded->match.hosts.n == 0 && own->match.hosts.n > 0) || is_other_site(c) ||
+           is_left_to_source(own, &c->guarded->tags) || (c->pattern != NULL && has_own_clients(c));
+}
+
 static bool is_same_site(const struct guard_claim *c)
 {
     const char *own = tag_after(&c->own.route->tags, "from-site:");
@@ -243,9 +263,22 @@ static bool is_same_site(const struct guard_claim *c)
     return own != NULL && other != NULL && strcmp(own, other) == 0;
 }
 
+/* A site's routes also have the guards that they only inherit. A wider route of the site may have
+ * replaced those only if the guarded route does not inherit from it: it has conditions, or one of
+ * them says "open". The guards of "/" count less than the site's. */
+static bool may_have_replaced(const struct guard_claim *c)
+{
+    const struct model_route *own = c->own.route;
+    return is_same_site(c) && (own->match.when != NULL || !model_strings_has(&own->methods, "*") ||
+                               has_tag(own, "public") || has_tag(c->guarded, "public") ||
+                               route_match_clients(c->guarded->match.when) != NULL ||
+                               str_eq(path_pattern_canonical(c->mark->pattern), STR("/")));
+}
+
 static bool may_choose(const struct guard_claim *c)
 {
-    return c->pattern != NULL && !is_translated(c->own.route) && (is_same_site(c) || !is_wider(c));
+    return c->pattern != NULL && !is_translated(c->own.route) &&
+           (may_have_replaced(c) || !is_wider(c));
 }
 
 /* The requests that miss the guarded route get a redirect or another fixed response. */

@@ -93,6 +93,8 @@ const CASES = {
     { '/a/1': CLOSED, '/a/2': 200, '/a/3': CLOSED, '/a/4': 200, '/a/5': 200, 'OPTIONS /a/6': 200 }],
     'a wider route has no say': [[['/**', { policies: { auth: false } }, tags('public')], ['/b/**', auth({ credentials: 'others' })], ['/c/**', auth()], ['/a', auth()], ['/b/x', auth()], ['/c/x', auth()]],
         { '/a/1': CLOSED, '/b/x/1': CLOSED, '/c/x/1': 401 }],
+    'nor has that of a stored site': [[['/**', auth({ credentials: 'others' }), tags('from-site:a')], ['/b/**', { policies: { auth: false } }, tags('from-site:a')],
+        ['/a', auth(), tags('from-site:a')], ['/b/x', auth(), tags('from-site:a')]].map((route) => [...route, { methods: ['*'] }]), { '/a/1': CLOSED, '/b/x/1': CLOSED, '/b/y': 200 }],
     'a replacement': [[['/a/1', auth({ groups: ['b'] })], ['/a/2', auth()], ['/a/3', auth({ optional: true })], ['/a/4/**', auth({ optional: true }), tags('accept:groups_replaced')],
         ['/a/4/x', auth({ optional: true })], ['/a/**', auth({ groups: ['a'] })]], { '/a/1': 401, '/a/2': CLOSED, '/a/3': CLOSED, '/a/4/1': 200, '/a/4/x': 200 }],
     'another login or a redirect for the other requests': [[['/a/**', { policies: { auth: { credentials: 'others', basic: {} } } }], ['/b/**', { policies: { redirect: { to: '/login', status: 302 } } }],

@@ -161,13 +161,13 @@ function exceptionsOf(route: Route, routes: Route[], guarded: Route[], { report 
     for (const other of guarded) {
         const blocks = rejects(other.handling) && other.pattern.text !== "/**" && other.pattern !== route.pattern;
         const isBelow = mayLieBelow(route, other);
-        if (isBelow && other.pattern !== route.pattern && !route.settings.respond && statusOf(other) === 503) exceptions.respond = false;
+        if (isBelow && other.pattern !== route.pattern && !route.settings.respond && statusIn(other.settings.respond) === 503) exceptions.respond = false;
         else if (blocks && !rejects(route.handling) && route.rank < other.rank && isBelow && route.pattern.kind === "regex") tags.add(SOURCE_TAG);
         const differing = GUARDS.filter(
             (name) => other.settings[name] && identity(other.settings[name]) !== identity(route.settings[name]),
         );
         if (differing.length > 0 && mayReach(route, other)) {
-            tags.add("accept:path_bypass");
+            tags.add("accept:path_bypass").add(SOURCE_TAG);
             report.note(route.handling.at, `this path may reach what ${other.pattern.text} guards, as in the source: check that`);
         }
         for (const name of route.pattern === other.pattern || isBelow ? differing : []) {
@@ -179,7 +179,7 @@ function exceptionsOf(route: Route, routes: Route[], guarded: Route[], { report 
     return { ...exceptions, tags: listed([...tags]) };
 }
 
-function statusOf({ settings: { respond } }: Route): Fields[string] {
+function statusIn(respond: Fields[string]): Fields[string] {
     return typeof respond === "object" ? (respond as Fields).status : respond;
 }
 
@@ -224,13 +224,18 @@ function entryOf(route: Route, routes: Route[], shared: Fields, exceptions: Fiel
     return present({ ...route.match, ...settings, ...endsOf(route, wider, shared), ...exceptions })!;
 }
 
-/** Returns the site's tags. Those of a path replace them, so they repeat the source. */
+function hasGuard(entry: Fields): boolean {
+    const settings = { ...(entry.policies as Fields), ...entry };
+    return GUARDS.some((name) => settings[name]) || [403, 404].includes(statusIn(settings.respond) as number);
+}
+
+/** Returns the site's tags. A path repeats the source if it has other tags, or a guard: those without it are the user's. */
 function hoistSourceTag(entries: Fields[]): string[] | undefined {
     const tagsOf = (entry: Fields): string[] => (entry.tags ?? []) as string[];
     if (!entries.some((entry) => tagsOf(entry).includes(SOURCE_TAG))) return undefined;
     for (const entry of entries) {
         const own = tagsOf(entry).filter((tag) => tag !== SOURCE_TAG);
-        entry.tags = own.length > 0 ? [...own, SOURCE_TAG] : undefined;
+        entry.tags = own.length > 0 || hasGuard(entry) ? [...own, SOURCE_TAG] : undefined;
     }
     return [SOURCE_TAG];
 }

@@ -174,22 +174,32 @@ static json_t *tags_of(const struct site_tree *t, const struct site_tree_path *p
     return own != NULL ? own : site_block_value(t->site, "tags");
 }
 
-static bool have_same_source(const struct site_tree *t, const struct site_tree_path *a,
-                             const struct site_tree_path *b)
+/* Returns NULL if no translator wrote the path. */
+static const char *source_of(const struct site_tree *t, const struct site_tree_path *p)
 {
-    json_each (tag, tags_of(t, a)) {
-        if (str_starts(json_text_str(tag), STR(RESTRICTIONS_SOURCE_TAG)) &&
-            json_has_string(tags_of(t, b), json_string_value(tag)))
-            return true;
+    json_each (tag, tags_of(t, p)) {
+        if (str_starts(json_text_str(tag), STR(RESTRICTIONS_SOURCE_TAG)))
+            return json_string_value(tag);
     }
-    return false;
+    return NULL;
 }
 
-static bool is_open(const struct site_tree_path *own, const struct site_tree_path *guarded)
+/* The guarded path needs the tag itself, because a guard that the user adds to an imported site has
+ * no source. */
+static bool have_same_source(const struct site_tree *t, const struct site_tree_path *own,
+                             const struct site_tree_path *guarded)
+{
+    const char *source = source_of(t, own);
+    return source != NULL && site_block_has_tag(&guarded->block, source);
+}
+
+static bool is_open(const struct site_tree *t, const struct site_tree_path *own,
+                    const struct site_tree_path *guarded)
 {
     const json_t *clients = fields_member(site_block_value(&own->block, "when"), "clients");
     const json_t *theirs = fields_member(site_block_value(&guarded->block, "when"), "clients");
-    return site_block_has_tag(&own->block, RESTRICTIONS_BYPASS_TAG) ||
+    return (site_block_has_tag(&own->block, RESTRICTIONS_BYPASS_TAG) &&
+            (source_of(t, own) == NULL || !path_cover_is_wider(own->pattern, guarded->pattern))) ||
            (site_block_has_tag(&own->block, "public") &&
             !site_block_has_tag(&guarded->block, "public") &&
             !path_cover_is_wider(own->pattern, guarded->pattern)) ||
@@ -213,7 +223,7 @@ unsigned site_covers_reach(const struct site_tree *t, const struct site_tree_pat
         return 0;
     if (own == NULL || own == guarded)
         return own == NULL ? q->claims : 0;
-    if (is_open(own, guarded) || is_other_entry(own, guarded))
+    if (is_open(t, own, guarded) || is_other_entry(own, guarded))
         return 0;
     return site_tree_are_siblings(own, guarded) &&
                    site_block_responds_by(&guarded->block, "respond")

@@ -11,6 +11,7 @@
 #include "config/model/policies/restrictions.h"
 #include "config/model/routes/backends.h"
 #include "config/model/services/service_upstream.h"
+#include "config/routing/guard_claim.h"
 #include "core/base/container.h"
 #include "core/codec/json/json_access.h"
 #include "core/codec/url_path.h"
@@ -58,12 +59,14 @@ static bool is_limiting(const json_t *quota)
 /* --- a guard does not run, or admits everyone --- */
 
 /* Guards cover the paths of requests, not those that stripPath or a rewrite makes of them. */
-static bool path_bypass(struct gap_check *c)
+static bool find_rewrite(struct gap_check *c, bool only_of_site)
 {
     char what[RESTRICTIONS_TEXT_SIZE];
     for (size_t i = 0; i < c->guards.n && !gap_check_is_public(c->route); i++) {
         const struct model_route *guarded = c->scope->v[c->guards.v[i]].model;
         struct gap_probe p = {c->scope, c->guards.v[i], .other = c->index};
+        if (only_of_site && !guard_claim_is_beside_site(c->route, guarded))
+            continue;
         const struct restrictions_lack lack = restrictions_lacking(
             &(struct restrictions_query){.a.route = guarded, .b = c->settings});
         if (lack.policy == NULL ||
@@ -78,6 +81,17 @@ static bool path_bypass(struct gap_check *c)
                                restrictions_describe(lack, what));
     }
     return false;
+}
+
+static bool path_bypass(struct gap_check *c)
+{
+    return find_rewrite(c, false);
+}
+
+/* The site would reject such a path too. */
+static bool bypasses_site(struct gap_check *c)
+{
+    return !restrictions_accepts(&c->route->tags, "path_bypass") && find_rewrite(c, true);
 }
 
 /* The chain check reports this for a route's own folder, but does not know a fallback route's. */
@@ -520,9 +534,10 @@ void guard_gaps_check_written(struct gap_scope *s, guard_gaps_fn fn, void *user)
             continue;
         struct gap_check c = check_of(s, i);
         struct guard_gaps_finding f = finding_of(&s->v[i]);
+        const bool is_wrong = closed_routes_check(&c) || bypasses_site(&c);
         f.field = c.field;
         f.text = c.text;
-        goes_on = !closed_routes_check(&c) || fn(user, &f);
+        goes_on = !is_wrong || fn(user, &f);
         vec_finish(&c.guards);
     }
 }
