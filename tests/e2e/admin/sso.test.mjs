@@ -3,11 +3,12 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import http from 'node:http';
 import test, { after, before, beforeEach } from 'node:test';
 import { Clock } from '../lib/clock.mjs';
 import { settled, withServers } from '../lib/cluster.mjs';
+import { overwrite, pageSize, storeFile, usedPages } from '../lib/damage.mjs';
 import { Events } from '../lib/events.mjs';
 import { Gateway, SERVER, withGateway } from '../lib/gateway.mjs';
 import { MockProvider } from '../lib/mock_provider.mjs';
@@ -71,6 +72,17 @@ test('a login uses PKCE, state, nonce and the client secret', async () => {
     for (const [name, value] of Object.entries(session)) assert.equal((await whoAmI(gateway, { [name]: value })).status, 401, `${name} alone`);
     await gateway.logged('login of sso:ada (sub ada) from 127.0.0.1');
 });
+
+test('a session that cannot be read gets 503, and stays valid', () => withServers(async (servers) => {
+    const server = await servers.start(ssoConfig(provider.url, { roles: ROLES }));
+    const session = await logIn({}, server);
+    const bytes = readFileSync(storeFile(server));
+    const offset = usedPages(bytes)['entries leaf'][0] * pageSize(bytes);
+    overwrite(server, offset, Buffer.alloc(pageSize(bytes)));
+    assert.equal((await whoAmI(server, session)).status, 503);
+    overwrite(server, offset, bytes.subarray(offset, offset + pageSize(bytes)));
+    assert.equal((await whoAmI(server, session)).status, 200);
+}));
 
 test('groups give the highest of their roles in each namespace, and history names the user', async () => {
     const rolesOf = async (groups) => (await whoAmI(gateway, await logIn({ groups }))).json.data.roles;

@@ -222,6 +222,10 @@ static void reject(struct admin_request *rq, enum admin_code code, const char *w
         admin_response_error(rq, ADMIN_CODE_UNAVAILABLE, "the stored accounts cannot be read");
         return;
     }
+    if (admin_sso_sessions_is_unreadable(rq)) {
+        admin_response_error(rq, ADMIN_CODE_UNAVAILABLE, "the stored sessions cannot be read");
+        return;
+    }
     const bool from_console =
         http_head_find_name(&rq->x->request->headers, STR(ADMIN_SESSIONS_HEADER)) != NULL;
     admin_response_unauthorized(rq, code,

@@ -60,20 +60,39 @@ static json_t *roles_of(const struct admin_sso_options *o, const json_t *groups)
     return roles;
 }
 
-bool admin_sso_sessions_find(const struct admin_request *rq, struct admin_sso_sessions_info *ret)
+/* Sets *ret to the request's session, or to NULL. Returns false if the store cannot be read. */
+static bool read_session(const struct admin_request *rq, char id[CREDENTIAL_ID_SIZE], json_t **ret)
 {
     const struct admin_options *o = &rq->admin->options;
     struct store_read *read = NULL;
     struct str cookie = {0};
     struct str key = {0};
+    *ret = NULL;
     if (o->sso.roles == NULL || !admin_sessions_read_secrets(rq->x->request, &cookie, &key) ||
-        !admin_options_has_state(o) ||
-        store_read_begin(admin_options_state(o), &read, NULL) != ERR_OK)
+        !admin_options_has_state(o))
+        return true;
+    if (store_read_begin(admin_options_state(o), &read, NULL) != ERR_OK)
         return false;
-    make_id(&o->sso, cookie, key, ret->id);
-    json_t *session =
-        system_entries_get(read, SYSTEM_ENTRIES_CONSOLE_SESSION, str_of(ret->id), NULL);
-    store_read_close(read);
+    make_id(&o->sso, cookie, key, id);
+    *ret = system_entries_get(read, SYSTEM_ENTRIES_CONSOLE_SESSION, str_of(id), NULL);
+    return store_read_end(read, NULL) == ERR_OK;
+}
+
+bool admin_sso_sessions_is_unreadable(const struct admin_request *rq)
+{
+    char id[CREDENTIAL_ID_SIZE];
+    json_t *session = NULL;
+    const bool is_read = read_session(rq, id, &session);
+    json_decref(session);
+    return !is_read;
+}
+
+bool admin_sso_sessions_find(const struct admin_request *rq, struct admin_sso_sessions_info *ret)
+{
+    const struct admin_options *o = &rq->admin->options;
+    json_t *session = NULL;
+    if (!read_session(rq, ret->id, &session) || session == NULL)
+        return false;
     const int64_t granted_ms = json_get_int(session, "expiresAt");
     const int64_t allowed_ms = json_get_int(session, "createdAt") + o->sso.session_ms;
     ret->expires_ms = granted_ms < allowed_ms ? granted_ms : allowed_ms;

@@ -26,6 +26,9 @@ bool admin_sso_sessions_find(const struct admin_request *rq, struct admin_sso_se
     __attribute__((warn_unused_result));
 void admin_sso_sessions_info_finish(struct admin_sso_sessions_info *info);
 
+/* Returns true if the request names a session, and the store cannot say whether it exists. */
+bool admin_sso_sessions_is_unreadable(const struct admin_request *rq);
+
 /* Stores a session and responds once all nodes have it. groups is an array of strings. */
 void admin_sso_sessions_open(struct admin_request *rq, struct str author, json_t *groups);
 
