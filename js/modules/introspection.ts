@@ -4,6 +4,7 @@ import type { AuthenticateContext, Identity, OptionsSchema, Rejection } from "dg
 import { sha256 } from "dgate/crypto";
 import { getSecret } from "dgate/state";
 import { Backoff, ProviderError } from "./lib/backoff";
+import { shownUrl } from "./lib/shown-url";
 
 export const optionsSchema = {
     $schema: "dgate:options",
@@ -127,7 +128,7 @@ function prefixOf(options: Options): string {
 const backoff = new Backoff();
 
 const failure = (options: Options, problem: string, response?: Response, body?: string): Error =>
-    new ProviderError(`the introspection endpoint ${options.url} ${problem}`, response, body);
+    new ProviderError(`the introspection endpoint ${shownUrl(options.url)} ${problem}`, response, body);
 
 async function post(options: Options, secret: string, token: string): Promise<string> {
     const headers: Record<string, string> = { Accept: "application/json" };

@@ -23,6 +23,7 @@ import { SERVICES } from './slots.mjs';
 
 export const PROVIDER_KEY = 'key-of-the-provider';
 export const UPSTREAM_KEY = 'key-of-the-upstream';
+export const HIDDEN_VALUE = 'value-of-a-hidden-field';
 export const SIGNING_KEY = 'key-of-the-signer';
 export const ACCESS_TOKEN = 'token-of-the-gateway';
 export const NAMED_HOST = 'named.test';
@@ -289,6 +290,13 @@ export const ROUTE_OPTIONS = {
         add(route) {
             const { request, ...others } = route.policies.headers ?? {};
             route.policies.headers = { ...others, request: { ...request, secrets: [{ name: 'x-account', secret: 'upstream-key' }, { name: 'x-provider-only', secret: 'provider-key', services: ['provider'] }] } };
+        },
+    },
+    'hidden fields': {
+        fits: forwards,
+        add(route) {
+            const { request, ...others } = route.policies.headers ?? {};
+            route.policies.headers = { ...others, request: { ...request, set: { ...request?.set, 'x-hidden-token': HIDDEN_VALUE } } };
         },
     },
     'drop-header': {

@@ -3,7 +3,7 @@ import { createReadStream, readdirSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { isDeepStrictEqual } from 'node:util';
 import { until } from '../e2e/lib/gateway.mjs';
-import { PROVIDER_KEY, UPSTREAM_KEY } from './features.mjs';
+import { HIDDEN_VALUE, PROVIDER_KEY, UPSTREAM_KEY } from './features.mjs';
 import { fault } from './ledger.mjs';
 
 // Longer than the timeouts that end what the last requests left running.
@@ -39,10 +39,13 @@ export async function checkStore(world) {
         const stored = await world.admin('GET', path);
         if (!isDeepStrictEqual(stored, acknowledged)) fault('an acknowledged write is lost', { path, acknowledged, stored });
     }
+    for (const path of ['history', 'changelog']) {
+        if (JSON.stringify(await world.admin('GET', path))?.includes(HIDDEN_VALUE)) fault('the history has a hidden field', { path });
+    }
 }
 
 export async function checkLogs(world) {
-    const secrets = [PROVIDER_KEY, UPSTREAM_KEY, 'key-of-the-site', ...world.callers.flatMap(({ key, password, token }) => [key, password, token])];
+    const secrets = [HIDDEN_VALUE, PROVIDER_KEY, UPSTREAM_KEY, 'key-of-the-site', ...world.callers.flatMap(({ key, password, token }) => [key, password, token])];
     for (const file of [world.logFile, world.accessLog]) {
         for await (const line of createInterface({ input: createReadStream(file) })) {
             if (secrets.some((secret) => line.includes(secret))) fault('a log has a credential', line);

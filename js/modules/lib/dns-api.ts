@@ -1,6 +1,7 @@
 // The HTTP API of a DNS provider.
 
 import { getSecret } from "dgate/state";
+import { shownUrl } from "./shown-url";
 
 const QUOTED_MAX = 200;
 
@@ -51,7 +52,8 @@ export class Api {
 
     // Returns the body of a 2xx response. A redirect is an error, because it would take the credentials along.
     async send(method: string, path: string, headers: Record<string, string> | [string, string][], body?: string): Promise<string> {
-        const { url, timeoutSeconds } = this.options;
+        const { timeoutSeconds } = this.options;
+        const url = shownUrl(this.options.url);
         let status: number;
         let text: string;
         try {
@@ -76,7 +78,7 @@ export class Api {
     }
 
     unexpected(): Error {
-        return new Error(`${this.options.url} sent an unexpected response; is it the URL of the API?`);
+        return new Error(`${shownUrl(this.options.url)} sent an unexpected response; is it the URL of the API?`);
     }
 
     #quote(body: string): string {

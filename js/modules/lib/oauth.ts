@@ -2,6 +2,7 @@
 
 import { getSecret } from "dgate/state";
 import { Backoff, ProviderError } from "./backoff";
+import { shownUrl } from "./shown-url";
 
 export interface OAuthOptions {
     type: "client_credentials" | "token_exchange";
@@ -93,7 +94,7 @@ export function secretOf(name: string): string {
 
 const backoff = new Backoff();
 
-const failure = (options: OAuthOptions, problem: string, response?: Response): Error => new ProviderError(`the token endpoint ${options.tokenUrl} ${problem}`, response);
+const failure = (options: OAuthOptions, problem: string, response?: Response): Error => new ProviderError(`the token endpoint ${shownUrl(options.tokenUrl)} ${problem}`, response);
 
 function formOf({ options, subject }: Grant): URLSearchParams {
     const form = new URLSearchParams({ grant_type: "client_credentials" });
@@ -162,7 +163,7 @@ async function requestToken(grant: Grant): Promise<Token> {
     const [response, reply] = await post(grant);
     const { status } = response;
     if (subject !== "" && (status === 400 || status === 403) && SUBJECT_ERRORS.includes(reply.error as string)) {
-        console.warn(`the token endpoint ${options.tokenUrl} ${describe(grant, status, reply)}`);
+        console.warn(`the token endpoint ${shownUrl(options.tokenUrl)} ${describe(grant, status, reply)}`);
         cache.delete(key);
         throw new SubjectError("the token endpoint rejects the subject token");
     }
@@ -236,7 +237,7 @@ function reportRejections({ options, rejections, renews }: Token): void {
     if (Math.abs(Date.now() - (lastReports.get(options) ?? 0)) < REPORT_MS) return;
     lastReports.set(options, Date.now());
     const seconds = Math.max(0, Math.ceil((renews - Date.now()) / 1000));
-    console.warn(`token_rejected: the service responded 401 to ${rejections} tokens in a row from ${options.tokenUrl}; the next one waits ${seconds} s`);
+    console.warn(`token_rejected: the service responded 401 to ${rejections} tokens in a row from ${shownUrl(options.tokenUrl)}; the next one waits ${seconds} s`);
 }
 
 // Call it after a 401 from the service.

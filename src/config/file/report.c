@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "config/file/origins.h"
+#include "config/model/operations/hidden_values.h"
 #include "core/base/mem.h"
 
 enum { TEXT_MAX = 16384, WARNINGS_MAX = 200 };
@@ -174,6 +175,38 @@ void report_resource(struct report *r, const struct model_problems *problems)
         else if (heir[0] == '\0') /* the setting is wrong by itself */
             *suffix = '\0';
     }
+}
+
+/* The file's name did not come from a variable, though it may contain the value of one. */
+static void mask(const struct report *r, const struct hidden_values *values, char *text)
+{
+    hidden_values_mask(values,
+                       str_starts(str_of(text), str_of(r->file)) ? text + strlen(r->file) : text);
+}
+
+void report_hide_variables(struct report *r)
+{
+    struct hidden_values values;
+    if (r->problems.n + r->warnings.n == 0)
+        return;
+    json_t *secrets = hidden_values_of(r->variables);
+    hidden_values_init(&values, secrets);
+    for (size_t i = 0; i < r->problems.n; i++) {
+        mask(r, &values, r->problems.v[i].path);
+        mask(r, &values, r->problems.v[i].text);
+    }
+    for (size_t i = 0; i < r->warnings.n; i++)
+        mask(r, &values, r->warnings.v[i].text);
+    hidden_values_finish(&values);
+    json_decref(secrets);
+
+    /* Asterisks in a key or a routine warning would give away a password such as "admin". */
+    secrets = hidden_values_of(r->server_variables);
+    hidden_values_init(&values, secrets);
+    for (size_t i = 0; i < r->problems.n; i++)
+        mask(r, &values, r->problems.v[i].text);
+    hidden_values_finish(&values);
+    json_decref(secrets);
 }
 
 enum err_code report_summary(const struct report *r, struct err *e)

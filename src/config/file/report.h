@@ -14,7 +14,8 @@ struct report {
     bool is_applied; /* only the resources of the file take effect, not its settings */
     struct model_problems problems;
     struct config_warnings warnings;
-    json_t *variables;   /* gets the environment variables that the file uses; borrowed; or NULL */
+    json_t *variables; /* gets the environment variables that the file uses; borrowed; or NULL */
+    json_t *server_variables; /* the same for admin, cluster and storage, which that one omits */
     json_t *users_files; /* the paths of the htpasswd files that its sites name; owned; or NULL */
     json_t *translation; /* see config/file/load/wrangler_projects.h; owned; or NULL */
 };
@@ -42,6 +43,9 @@ void report_ignored_key(struct report *r, const char *path, const char *similar)
 
 /* Adds the problems of a decoded resource, whose paths start with the resource's path. */
 void report_resource(struct report *r, const struct model_problems *problems);
+
+/* Overwrites the values of the secret variables in all problems and warnings. */
+void report_hide_variables(struct report *r);
 
 /* Returns ERR_INVALID with the first problem and the number of others, or ERR_OK if there are
  * none. */

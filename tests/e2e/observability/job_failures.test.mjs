@@ -192,7 +192,7 @@ describe('job failures', { concurrency: 2 }, () => {
         await gateway.put('route', { name: 'api', paths: ['/'], methods: ['GET'], service: 'api', policies: { auth: { jwt: { issuer: url, audience: 'api', jwksUri: `${url}/keys` } } } });
         await gateway.proxy('/', { headers: { Authorization: `Bearer ${part({ alg: 'RS256', kid: 'k' })}.${part({ iss: url, aud: 'api', exp: 2 ** 32 })}.AAAA` } });
         const finding = await fails(gateway, 'jwks');
-        assert.deepEqual([finding.namespace, finding.message], ['default', `cannot fetch JWKS of ${url}/keys: response status is not 200`]);
+        assert.deepEqual([finding.namespace, finding.message], ['default', `cannot fetch JWKS of ${url}: response status is not 200`]);
     })));
 
     it('an unusable certificate file shows until it is corrected', () => {

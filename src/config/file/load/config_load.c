@@ -189,10 +189,11 @@ static enum err_code load(const char *path, struct report *r, struct config **re
 enum err_code config_load(const char *path, struct config **ret, struct config_warnings *warnings,
                           struct model_problems *problems, struct err *e)
 {
-    struct report r = {.file = "", .variables = json_object()};
+    struct report r = {.file = "", .variables = json_object(), .server_variables = json_object()};
     struct err why = {0};
     struct config *c = NULL;
     enum err_code rc = load(path, &r, &c, &why);
+    report_hide_variables(&r);
     if (rc == ERR_OK)
         rc = report_summary(&r, &why);
     else
@@ -213,6 +214,7 @@ enum err_code config_load(const char *path, struct config **ret, struct config_w
         r.warnings = (struct config_warnings){0};
     }
     json_decref(r.variables);
+    json_decref(r.server_variables);
     report_finish(&r);
     return rc;
 }

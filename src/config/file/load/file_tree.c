@@ -112,7 +112,7 @@ static bool on_scalar(void *user, const char *path, int line, struct str text, c
         return true;
     json_t *variables = r->variables;
     if (is_server_secret(path))
-        r->variables = NULL;
+        r->variables = r->server_variables;
     r->line = line;
     if (has_command(text))
         report_warning(r, path, "\"$(...)\" is used literally: commands are not run");

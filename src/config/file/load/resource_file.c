@@ -231,6 +231,7 @@ static enum err_code load(const char *path, struct report *r, struct resource_fi
     value_lines_destroy(lines);
     json_decref(tree);
     free(dir);
+    report_hide_variables(r);
     return report_summary(r, e);
 }
 

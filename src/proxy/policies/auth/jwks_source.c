@@ -33,9 +33,20 @@ static struct str next_line(struct str *rest)
     return line;
 }
 
+static struct str origin_of(struct str url)
+{
+    const size_t authority = str_index(url, '/', 0) + 2;
+    if (authority >= url.len)
+        return url;
+    url = str_slice(url, 0, str_index(url, '?', authority));
+    return str_slice(url, 0, str_index(url, '/', authority));
+}
+
+/* Every token names its issuer, but the path or query of a JWKS may be a secret. */
 struct str jwks_source_name(struct str text)
 {
-    return next_line(&text);
+    const struct str name = next_line(&text);
+    return str_starts(name, STR(ISSUER_PREFIX)) ? name : origin_of(name);
 }
 
 struct jwks_source jwks_source_parse(struct str text)
@@ -48,12 +59,6 @@ struct jwks_source jwks_source_parse(struct str text)
     else
         s.jwks_uri = name;
     return s;
-}
-
-static struct str origin_of(struct str url)
-{
-    const size_t authority = str_index(url, '/', 0) + 2;
-    return authority < url.len ? str_slice(url, 0, str_index(url, '/', authority)) : url;
 }
 
 static bool is_below(struct str url, struct str base)

@@ -51,9 +51,32 @@ uint64_t proxy_access_log_body_sent(const struct proxy_request *r)
     return none ? 0 : r->down->body_sent;
 }
 
+/* Returns true for a value such as the URL in "next=%2Fa%3Ftoken%3Dx", or "1;token=x". */
+static bool has_nested_secret(struct str value)
+{
+    struct buf decoded;
+    bool found = false;
+    if (str_index(value, '=', 0) == value.len && str_index(value, '%', 0) == value.len)
+        return false;
+    buf_init(&decoded, value.len);
+    const struct str text = url_decode(&decoded, value, true) ? buf_str(&decoded) : value;
+    for (size_t i = 0, name = 0; i + 1 < text.len && !found; i++) {
+        if (text.p[i] == '?' || text.p[i] == '&' || text.p[i] == ';') {
+            name = i + 1;
+        } else if (text.p[i] == '=' && name > 0) {
+            found = credential_name_is_hidden(str_slice(text, name, i));
+            name = 0;
+        }
+    }
+    buf_finish(&decoded);
+    return found;
+}
+
 static bool is_secret_parameter(const struct proxy_request *r, const struct url_param *param)
 {
     struct buf name;
+    if (has_nested_secret(param->value))
+        return true;
     if (param->value.len == 0 || str_index(param->name, '%', 0) == param->name.len)
         return param->value.len > 0 &&
                (credential_name_is_hidden(param->name) || proxy_hidden_has_name(r, param->name));
