@@ -79,7 +79,8 @@ struct scoreboard {
     _Atomic uint32_t worker_format;
     /* 1: a reload is running, so rejected resources roll the configuration back (supervisor). */
     _Atomic uint32_t is_reloading;
-    uint32_t workers; /* worker N has the slots N, N + workers, ... */
+    uint32_t workers;                  /* worker N has the slots N, N + workers, ... */
+    _Atomic uint32_t is_store_damaged; /* 1: /readyz says so too (control) */
     struct scoreboard_worker worker[];
 };
 

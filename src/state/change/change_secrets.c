@@ -3,7 +3,9 @@
 #include "config/model/fields/fields.h"
 #include "config/model/operations/hidden_fields.h"
 #include "core/codec/json/json.h"
+#include "core/credentials/credential.h"
 #include "state/change/change_part.h"
+#include "state/commit/writer_records.h"
 
 #define SYSTEM_ENTRY STR("entry\0\0")
 #define INIT_HASH    STR("init\0")
@@ -31,6 +33,13 @@ bool change_secrets_has_redacted(enum model_kind kind, const json_t *resource)
     return false;
 }
 
+bool change_secrets_in_document(const struct model_ref *ref, const json_t *document)
+{
+    return ref->kind == MODEL_DOCUMENT && str_starts(ref->name, STR(CREDENTIAL_USER)) &&
+           (document == NULL ||
+            json_text_member(json_object_get(document, "data"), "password").len > 0);
+}
+
 bool change_secrets_in_resource(enum model_kind kind, const json_t *resource)
 {
     return change_secrets_has_redacted(kind, resource) || hidden_fields_has_stored(kind, resource);
@@ -42,16 +51,16 @@ bool change_secrets_in_value(struct str key, struct str text)
     /* All system entries, so that a new kind is covered without being listed. */
     if (str_starts(key, SYSTEM_ENTRY))
         return true;
-    /* The hash of an entry of init_resources would confirm a guessed secret. */
-    if (str_starts(key, INIT_HASH)) {
-        return model_key_parse_all(str_skip(key, INIT_HASH.len), &ref) &&
-               change_secrets_has_redacted(ref.kind, NULL);
-    }
+    /* The hash of a file, of an entry or of a field would confirm a guessed secret. */
+    if (str_starts(key, INIT_HASH))
+        return !str_eq(text, WRITER_RECORDS_TOMBSTONE);
     if (!model_key_parse_all(key, &ref) ||
-        (!change_secrets_has_redacted(ref.kind, NULL) && !hidden_fields_exist_in(ref.kind)))
+        (!change_secrets_has_redacted(ref.kind, NULL) && !hidden_fields_exist_in(ref.kind) &&
+         !change_secrets_in_document(&ref, NULL)))
         return false;
     json_t *resource = json_text_parse(text, NULL);
-    const bool found = change_secrets_in_resource(ref.kind, resource);
+    const bool found = change_secrets_in_resource(ref.kind, resource) ||
+                       change_secrets_in_document(&ref, resource);
     json_decref(resource);
     return found;
 }

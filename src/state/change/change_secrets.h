@@ -13,6 +13,9 @@ struct change_result;
  * returns true if the kind can have one. */
 bool change_secrets_has_redacted(enum model_kind kind, const json_t *resource);
 
+/* Returns true for a caller's password hash. If document is NULL: if it may be one. */
+bool change_secrets_in_document(const struct model_ref *ref, const json_t *document);
+
 /* Returns true if it has such a field, or a hidden one. */
 bool change_secrets_in_resource(enum model_kind kind, const json_t *resource);
 

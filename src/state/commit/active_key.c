@@ -9,15 +9,15 @@
 
 enum { LOG_SIZE = 256 + ENGINE_ID_MAX };
 
-static struct engine_op op_for(const struct keyring_id *id,
+static struct engine_op op_for(const struct keyring_id *id, bool is_wide,
                                char value[STORE_ENCRYPTION_RECORD_SIZE])
 {
     struct engine_op op = {
         .type = ENGINE_DELETE, .table = STORE_RESOURCES, .key = STORE_ENCRYPTION_RECORD};
     if (id->text[0] != '\0') {
         op.type = ENGINE_PUT;
-        op.value = store_encryption_record(id, value);
-        op.format = FORMAT_FLOOR;
+        op.value = store_encryption_record(id, is_wide, value);
+        op.format = is_wide ? STORE_ENCRYPTION_WIDE_FORMAT : FORMAT_FLOOR;
     }
     return op;
 }
@@ -33,13 +33,13 @@ bool active_key_may_have_changed(const struct engine_applied *applied)
            (applied->key_count == 1 && str_eq(applied->keys[0].key, STORE_ENCRYPTION_RECORD));
 }
 
-void active_key_propose(struct engine *g, const struct keyring_id *id, uint64_t revision,
-                        const char *change_id, engine_done_fn done, void *user)
+void active_key_propose(struct engine *g, const struct keyring_id *id, bool is_wide,
+                        uint64_t revision, const char *change_id, engine_done_fn done, void *user)
 {
     char value[STORE_ENCRYPTION_RECORD_SIZE];
     char time[NOW_RFC3339_SIZE];
     char log[LOG_SIZE];
-    const struct engine_op op = op_for(id, value);
+    const struct engine_op op = op_for(id, is_wide, value);
     const struct engine_guard guard = {
         .type = ENGINE_GUARD_REVISION, .table = op.table, .key = op.key, .revision = revision};
     now_rfc3339(now_wall_ms(), time);
@@ -56,12 +56,13 @@ void active_key_propose(struct engine *g, const struct keyring_id *id, uint64_t 
     engine_propose(g, &p, done, user);
 }
 
-enum err_code active_key_set(struct store *s, const struct keyring_id *id, struct err *e)
+enum err_code active_key_set(struct store *s, const struct keyring_id *id, bool is_wide,
+                             struct err *e)
 {
     char value[STORE_ENCRYPTION_RECORD_SIZE];
     struct store_write *w = NULL;
     struct state_machine machine;
-    const struct engine_op op = op_for(id, value);
+    const struct engine_op op = op_for(id, is_wide, value);
     enum err_code code = store_write_begin(s, &w, e);
     if (code != ERR_OK)
         return code;

@@ -4,10 +4,12 @@
 
 #include "core/base/buf.h"
 #include "core/encryption/keyring.h"
+#include "state/commit/history.h"
 #include "state/commit/state_machine_op.h"
 #include "state/store/store_checksum.h"
 
 #define LOG_ENTRY "change log entry"
+#define HISTORY   "history"
 
 struct scan {
     store_checksum_fn fn;
@@ -50,12 +52,16 @@ static void each_damaged(struct store_read *r, store_checksum_fn fn, void *user)
     store_checksum_each_damaged(r, STORE_DOCUMENTS, fn, user);
     store_each_malformed(r, STORE_ENTRIES, report_entry, &(struct scan){fn, user, STORE_ENTRIES});
     store_each_malformed(r, STORE_LOG, report_entry, &(struct scan){fn, user, STORE_LOG});
+    store_each_malformed(r, STORE_META, report_entry, &(struct scan){fn, user, STORE_META});
     (void)store_read_set_decrypting(r, decrypts);
 }
 
 static void report(void *user, enum store_table t, struct str key)
 {
-    store_checksum_report(user, t, t == STORE_LOG ? STR(LOG_ENTRY) : key);
+    store_checksum_report(user, t,
+                          t == STORE_LOG    ? STR(LOG_ENTRY)
+                          : t == STORE_META ? STR(HISTORY)
+                                            : key);
 }
 
 enum err_code store_damage_check(struct store_read *r, struct err *e)
@@ -86,6 +92,16 @@ struct dropping {
     void (*fn)(const char *label);
 };
 
+/* A history with a gap would roll back to a state that never existed, so all of it goes. A damaged
+ * list of a change's keys goes first, because clearing would follow it. */
+static void drop_history(struct store_write *w, struct str key)
+{
+    if (str_starts(key, STR("was\0")))
+        (void)!history_clear(w, NULL);
+    (void)!store_delete(w, STORE_META, key, NULL);
+    (void)!history_clear(w, NULL);
+}
+
 /* Without the hash of its entry, the server's file creates the resource again. A failed write fails
  * the commit. */
 static void drop(void *user, enum store_table t, struct str key)
@@ -99,6 +115,11 @@ static void drop(void *user, enum store_table t, struct str key)
         STORE_LOG) { /* the log is counted by its keys, and its readers skip what is not JSON */
         (void)!store_put(d->machine.w, t, key, STR("damaged"), &e);
         d->fn(LOG_ENTRY);
+        return;
+    }
+    if (t == STORE_META) {
+        drop_history(d->machine.w, key);
+        d->fn(HISTORY);
         return;
     }
     (void)!state_machine_op_write(&d->machine, &op, &e);

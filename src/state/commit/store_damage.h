@@ -1,6 +1,6 @@
 /* Store damage: finds, names and drops the resources and documents that are not what was written
  * (state/store/store_checksum.h). In a store without checksums, that is a resource that is not
- * JSON. Entries and the change log have none: see store_each_malformed(). */
+ * JSON. For entries, the change log and the history, see store_each_malformed(). */
 #ifndef STATE_COMMIT_STORE_DAMAGE_H
 #define STATE_COMMIT_STORE_DAMAGE_H
 

@@ -139,7 +139,7 @@ void store_each(struct store_read *r, enum store_table t, struct str prefix, str
 /* Iterates over a whole table in reverse order, until fn returns false. */
 void store_each_reverse(struct store_read *r, enum store_table t, store_each_fn fn, void *user);
 
-/* Calls fn for each record of ENTRIES or LOG whose value is damaged. Other reads of it fail. */
+/* Calls fn for each record of ENTRIES, LOG or META whose value is damaged. Other reads of it fail. */
 void store_each_malformed(struct store_read *r, enum store_table t, store_each_fn fn, void *user);
 
 /* Returns true if any key starts with prefix. */

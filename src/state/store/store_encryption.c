@@ -8,24 +8,24 @@
 #include "state/store/store_payload.h"
 
 #define RECORD_START "{\"keyId\":\""
+#define RECORD_WIDE  ",\"wide\":true}"
 
 /* Where encrypted values can be; see state/store/store_payload.h. */
 static const struct {
     enum store_table table;
     struct str prefix;
 } RANGES[] = {
-    {STORE_RESOURCES, {"", 0}},
-    {STORE_ENTRIES, {"entry\0\0", 7}},
-    {STORE_META, {"was\0", 4}},
-    {STORE_META, {"init\0", 5}},
+    {STORE_RESOURCES, {"", 0}}, {STORE_DOCUMENTS, {"", 0}},  {STORE_ENTRIES, {"entry\0\0", 7}},
+    {STORE_META, {"was\0", 4}}, {STORE_META, {"init\0", 5}}, {STORE_META, {"owner\0", 6}},
 };
 
 /* --- the record --- */
 
-struct str store_encryption_record(const struct keyring_id *id,
+struct str store_encryption_record(const struct keyring_id *id, bool is_wide,
                                    char out[STORE_ENCRYPTION_RECORD_SIZE])
 {
-    (void)snprintf(out, STORE_ENCRYPTION_RECORD_SIZE, RECORD_START "%s\"}", id->text);
+    (void)snprintf(out, STORE_ENCRYPTION_RECORD_SIZE, RECORD_START "%s\"%s", id->text,
+                   is_wide ? RECORD_WIDE : "}");
     return str_of(out);
 }
 
@@ -44,6 +44,26 @@ struct keyring_id store_encryption_active(struct store_read *r)
     struct str value = {0};
     return store_get(r, STORE_RESOURCES, STORE_ENCRYPTION_RECORD, &value) ? id_in_record(value)
                                                                           : (struct keyring_id){""};
+}
+
+bool store_encryption_is_wide(struct store_read *r)
+{
+    struct str value = {0};
+    return store_get(r, STORE_RESOURCES, STORE_ENCRYPTION_RECORD, &value) &&
+           str_ends(value, STR(RECORD_WIDE));
+}
+
+static bool is_write_wide(struct store_write *w)
+{
+    struct str value = {0};
+    return store_write_get(w, STORE_RESOURCES, STORE_ENCRYPTION_RECORD, &value) &&
+           str_ends(value, STR(RECORD_WIDE));
+}
+
+/* UNTIL 0.4: release 0.3.0 decrypts neither documents nor the history of a file's records. */
+static bool needs_wide(enum store_table t, const struct store_payload *p)
+{
+    return t == STORE_DOCUMENTS || (t == STORE_META && str_starts(p->owner, STR("init\0record\0")));
 }
 
 static enum err_code report_missing(struct str id, struct err *e)
@@ -125,7 +145,12 @@ enum err_code store_encryption_prepare(struct store *s, enum store_table t, stru
     *ret = (struct str){0};
     if (!store_payload_split(t, key, value, false, &p) || !holds_secret(s, &p))
         return ERR_OK;
-    const enum err_code code = store_encryption_key(s, &active, e);
+    struct store_read *r = NULL;
+    enum err_code code = store_read_begin(s, &r, e);
+    if (code == ERR_OK && (!needs_wide(t, &p) || store_encryption_is_wide(r)))
+        code = find_key(s, store_encryption_active(r), &active, e);
+    if (store_read_end(r, e) != ERR_OK)
+        return ERR_IO;
     return code == ERR_OK && active != NULL ? convert(s, &p, active, ret, e) : code;
 }
 
@@ -147,6 +172,8 @@ enum err_code store_encryption_put(struct store_write *w, enum store_table t, st
     enum err_code code = key_of_write(w, &active, e);
     if (code != ERR_OK)
         return code;
+    if (needs_wide(t, &p) && !is_write_wide(w))
+        active = NULL;
     if (!is_under(&p, active) && convert(s, &p, active, &converted, &why) != ERR_OK) {
         if (why.code == ERR_NOT_FOUND)
             return report_missing(keyring_id_of(p.bytes), e);
@@ -165,12 +192,14 @@ struct scan {
     enum store_table table;
     uint64_t bytes;
     bool only_plain;
+    bool is_narrow;
 };
 
 static bool is_secret(const struct scan *s, struct str key, struct str value)
 {
     struct store_payload p;
     return store_payload_split(s->table, key, value, true, &p) &&
+           (!s->is_narrow || !needs_wide(s->table, &p) || keyring_id_of(p.bytes).len > 0) &&
            (!s->only_plain || keyring_id_of(p.bytes).len == 0) && holds_secret(s->store, &p);
 }
 
@@ -198,8 +227,10 @@ static enum err_code rewrite(struct store_write *w, bool only_plain, bool *chang
 {
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < ARRAY_LEN(RANGES) && code == ERR_OK; i++) {
-        struct scan s = {
-            .store = store_of_write(w), .table = RANGES[i].table, .only_plain = only_plain};
+        struct scan s = {.store = store_of_write(w),
+                         .table = RANGES[i].table,
+                         .only_plain = only_plain,
+                         .is_narrow = !is_write_wide(w)};
         store_write_each(w, s.table, RANGES[i].prefix, collect_key, &s);
         *changed |= s.n > 0;
         for (size_t k = 0; k < s.n; k++) {

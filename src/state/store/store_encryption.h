@@ -11,10 +11,15 @@
 #include "core/encryption/keyring.h"
 #include "state/store/store.h"
 
-enum { STORE_ENCRYPTION_RECORD_SIZE = 32 };
+enum { STORE_ENCRYPTION_RECORD_SIZE = 48 };
+
+/* A wide record also covers the documents and the writer records that hold a secret. It needs this
+ * store format. */
+enum { STORE_ENCRYPTION_WIDE_FORMAT = 17 };
+bool store_encryption_is_wide(struct store_read *r);
 
 /* Builds the record's value. */
-struct str store_encryption_record(const struct keyring_id *id,
+struct str store_encryption_record(const struct keyring_id *id, bool is_wide,
                                    char out[STORE_ENCRYPTION_RECORD_SIZE]);
 
 /* Returns the id of the active key. */

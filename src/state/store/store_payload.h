@@ -20,11 +20,12 @@ bool store_payload_split(enum store_table t, struct str key, struct str value, b
 /* Logs that the payload does not decrypt. */
 void store_payload_log_error(const struct store_payload *p, const struct err *e);
 
-/* Outside META, a value is a head and then text or a ciphertext. Returns true if its text has a NUL,
- * as it does where a block of the file was zeroed or overwritten. */
-bool store_payload_is_malformed(enum store_table t, struct str key, struct str value);
+/* Returns true for the key of a resource's earlier version. */
+bool store_payload_is_history(enum store_table t, struct str key);
 
-/* The values in META are binary, but none has a long run of zeros. Returns true if value has one. */
-bool store_payload_has_hole(struct str value);
+/* A value is a head and then text or a ciphertext. Returns true if its text has a NUL, as it does
+ * where a block of the file was zeroed or overwritten. The values in META, except for earlier
+ * versions, are binary, but none has a long run of zeros. */
+bool store_payload_is_malformed(enum store_table t, struct str key, struct str value);
 
 #endif

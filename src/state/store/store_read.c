@@ -175,18 +175,18 @@ static bool decode(struct store_read *r, enum store_table t, struct str key, str
     struct err e = {0};
     if (decrypt(r, &p, value, &e))
         return true;
-    if (t != STORE_META && keyring_find(&r->store->keys, keyring_id_of(p.bytes)) != NULL)
+    if ((t != STORE_META || store_payload_is_history(t, key)) &&
+        keyring_find(&r->store->keys, keyring_id_of(p.bytes)) != NULL)
         return false;
     store_payload_log_error(&p, &e);
     return true;
 }
 
-/* Such damage concerns one record, and ends when that is replaced or leaves the history. */
-static bool is_altered(struct store_read *r, enum store_table t, struct str key, struct str value)
+/* Such damage concerns one record, and ends when that is replaced. */
+static bool is_altered(struct store_read *r, enum store_table t, struct str key)
 {
-    if (t == STORE_META)
-        return store_payload_has_hole(value);
-    return r->verifies && t != STORE_ENTRIES && store_checksum_is_damaged(r, t, key);
+    return r->verifies && t != STORE_ENTRIES && t != STORE_META &&
+           store_checksum_is_damaged(r, t, key);
 }
 
 static bool read_value(struct access *a, struct str *ret)
@@ -197,7 +197,7 @@ static bool read_value(struct access *a, struct str *ret)
     if (rc == 0 && r != NULL && r->decrypts) {
         if (!decode(r, a->table, a->cursor.key, &value))
             rc = MDB_CORRUPTED;
-        else if (is_altered(r, a->table, a->cursor.key, value))
+        else if (is_altered(r, a->table, a->cursor.key))
             store_read_reject(r, a->cursor.key);
     }
     if (!is_found(a, rc) || has_failed(a))

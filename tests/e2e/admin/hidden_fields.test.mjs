@@ -11,6 +11,7 @@ import { freePort, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 
 const MARK = 'planted';
 const HASH = `$apr1$${MARK}0$0123456789012345678901`;
+const USER_HASH = `$6$${MARK}salt$${'0123456789'.repeat(9).slice(0, 85)}.`;
 const ROOT_KEY = `${MARK}-admin-key-0123456789abcdef`;
 const ROOT = { headers: { 'X-DGate-Key': ROOT_KEY } };
 const CONSOLE = { headers: { ...ROOT.headers, 'X-DGate-Session': 'none' } };
@@ -22,8 +23,11 @@ const variablesOf = (...files) => (version) => Object.fromEntries([...JSON.strin
 // Every place of a resource that can have a secret, as a variable and as a literal credential.
 const resources = (ns, url, dead) => ({
     namespaces: [{ name: ns, tags: [`users=ada:${HASH}`, '${TAG}'], policies: { headers: { response: { set: { 'X-Tenant': '${NAMESPACE_HEADER}' } } } } }],
-    domains: [{ name: 'main', namespace: ns, patterns: [`${ns}.localhost`] }],
+    domains: [{ name: 'main', namespace: ns, patterns: [`${ns}.localhost`] }, {
+        name: 'dns', namespace: ns, patterns: [`*.${ns}.test`], acme: true, dns01: { name: 'dgate:dns-http', options: { url: `${dead}/\${DNS_URL}` } },
+    }],
     secrets: [{ name: 'key', namespace: ns, data: '${DATA}' }],
+    collections: [{ name: 'callers', namespace: ns, visibility: 'private' }],
     services: [
         {
             name: 'app', namespace: ns, urls: [`${url}/\${URL_PATH}`, `${url}/?api_key=${MARK}-url-query`], sticky: { cookie: 'lb', salt: `${MARK}-salt` },
@@ -51,6 +55,29 @@ const resources = (ns, url, dead) => ({
         { name: 'forward', paths: ['/forward'], service: 'app', policies: { auth: { forward: { url: `${dead}/\${FORWARD_URL}`, setHeaders: { 'X-Caller': '${FORWARD_HEADER}' } } } } },
         { name: 'mcp', paths: ['/mcp'], service: 'app', policies: { mcp: { tools: ['*'], sessionSalt: `${MARK}-session-salt-0123456789abcdef` } } },
         { name: 'text', paths: ['/text'], policies: { respond: { status: 200, text: '${RESPONSE}' } } },
+        { name: 'jwt', paths: ['/jwt'], service: 'app', policies: { auth: { jwt: { issuer: dead, audience: '${AUDIENCE}', jwksUri: `${dead}/\${JWKS_URL}` } } } },
+        {
+            name: 'oidc', paths: ['/oidc/**'], service: 'app',
+            policies: { auth: { oidc: { issuer: dead, internalUrl: `${dead}/\${OIDC_URL}`, clientId: '${CLIENT}', clientSecret: 'key', callback: '/oidc/in', logout: '/oidc/out', authParams: { token: `${MARK}-auth-param` } } } },
+        },
+        {
+            name: 'llm', paths: ['/llm/**'], stripPath: true,
+            policies: {
+                auth: { credentials: 'callers', key: {} },
+                llm: {
+                    models: {
+                        m: [
+                            { service: 'dead', secret: 'key', basePath: '/${LLM_PATH}' },
+                            { service: 'app', oauth: { tokenUrl: `${dead}/\${LLM_TOKEN_URL}`, clientId: '${LLM_CLIENT}', clientSecret: 'key' } },
+                        ],
+                    },
+                },
+            },
+        },
+        {
+            name: 'oauth', paths: ['/oauth'], service: 'app',
+            policies: { upstreamModifier: { name: 'dgate:upstream-auth', options: { type: 'client_credentials', service: 'app', tokenUrl: `${dead}/\${TOKEN_URL}`, clientId: 'a', clientSecret: 'key' } } },
+        },
     ].map((route) => ({ namespace: ns, ...route })),
 });
 
@@ -59,6 +86,7 @@ const sites = (url) => ({
         upstream: `${url}/\${SITE_URL}`,
         headers: { request: { Authorization: 'Bearer ${SITE_BEARER}', 'X-Account': '${SITE_HEADER}' } },
         '/private/**': { auth: { keys: { ci: '${SITE_KEY}' } } },
+        '/staff/**': { auth: { users: { ada: USER_HASH } } },
     },
 });
 
@@ -102,6 +130,7 @@ test('a secret in any place reaches its upstream, and nobody else', () => {
             proxy: { access_log: 'json' },
             admin: { auth_method: 'key', key_auth: { keys: [ROOT_KEY] } },
             storage: { dir: 'data', encryption_key: newKey().text },
+            acme: { directory: `${dead.replace('http', 'https')}/directory`, eab_kid: 'id', eab_hmac_key: btoa(MARK).replaceAll('=', '') },
             otlp: { endpoint: url, trace_percent: 100, metrics_interval_ms: 1000, headers: { Authorization: '${OTLP}' } },
         };
         const env = variablesOf(config);
@@ -127,11 +156,21 @@ test('a secret in any place reaches its upstream, and nobody else', () => {
             assert.equal(traced.status, 201, traced.text);
             const send = (host, path, headers) => gateway.proxy(path, { headers: { Host: `${host}.localhost`, ...headers } });
             for (const [ns, version] of [['file', 1], ['applied', 2]]) {
-                await send(ns, `/app/x?page=7&access%5Ftoken=${MARK}-client`, { Referer: `http://a.localhost/?sig=${MARK}-referer` });
+                await send(ns, `/app/x?page=7&access%5Ftoken=${MARK}-client&next=%2Fa%3Ftoken%3D${MARK}-nested&a=1;key=${MARK}-semicolon`, { Referer: `http://a.localhost/?sig=${MARK}-referer` });
                 assert.match(received.findLast((each) => each.includes('x-secret')), new RegExp(`"x-account":"${env(version).HEADER}"`));
                 await send(ns, '/app/x', { 'X-Beta': env(version).CONDITION });
                 assert.ok((await send(ns, `/hook/${env(version).ROUTE_PATH}/x`)).status >= 500);
                 assert.ok((await send(ns, '/forward')).status >= 500);
+                const { key } = (await gateway.admin('POST', '/api/v1/credential', { namespace: ns, collection: 'callers', caller: 'a' }, ROOT)).json.data;
+                const jwt = [{ alg: 'RS256' }, { iss: dead, aud: env(version).AUDIENCE, exp: 2 ** 32 }, 'x'].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
+                const failures = await Promise.all([
+                    send(ns, '/jwt', { Authorization: `Bearer ${jwt}` }), send(ns, '/oidc/x', { Accept: 'text/html' }), send(ns, '/oauth'),
+                    gateway.proxy('/llm/v1/chat/completions', { method: 'POST', body: '{"model":"m","messages":[]}', headers: { Host: `${ns}.localhost`, 'X-API-Key': key, 'Content-Type': 'application/json' } }),
+                ]);
+                for (const [i, { status, text }] of failures.entries()) {
+                    assert.ok(status >= 500, `${i}: ${status} ${text}`);
+                    places[`${ns} failure ${i}`] = text;
+                }
             }
             assert.equal((await send('site', '/private/last', { 'X-API-Key': env(1).SITE_KEY })).status, 200);
             await gateway.logged(/"\/private\/last/);
@@ -146,7 +185,8 @@ test('a secret in any place reaches its upstream, and nobody else', () => {
             places['console PATCH'] = (await gateway.admin('PATCH', '/api/v1/route/applied/app', { retries: 1 }, CONSOLE)).text;
             const [{ revision }] = (await gateway.admin('GET', '/api/v1/history?limit=1&offset=2', undefined, ROOT)).json.data;
             places['viewer rollback'] = (await gateway.admin('POST', '/api/v1/rollback', { undo: revision + 2, dryRun: true }, viewer)).text;
-            for (const line of [`rollback --to ${revision} --secrets restore --dry-run`, 'history', 'failures', 'doctor', 'status', 'check dgate.json', 'reload --dry-run dgate.json'])
+            for (const line of [`rollback --to ${revision} --secrets restore --dry-run`, 'history', 'failures', 'doctor', 'status', 'check dgate.json', 'reload --dry-run dgate.json',
+                'logs', 'stats', 'encryption', 'plan --from dgate.json -f applied.json', `revert ${revision + 2} --dry-run`])
                 await run(line);
             mkdirSync(join(gateway.dir, 'plain'));
             writeFileSync(join(gateway.dir, 'plain/a.json'), JSON.stringify(applied).replace(/\$\{(\w+)\}/g, 'plain$1'));
@@ -154,6 +194,9 @@ test('a secret in any place reaches its upstream, and nobody else', () => {
 
             await run('backup backup.json');
             places.backup = readFileSync(join(gateway.dir, 'backup.json'), 'utf8');
+            assert.match(await run('restore backup.json --dry-run'), /0 to change/);
+            writeFileSync(join(gateway.dir, 'wrong.json'), JSON.stringify({ storage: { encryption_key_file: '${DATA}' } }));
+            assert.match(await run('check wrong.json'), /encryption_key_file: cannot read \*+/);
             events.close();
             assertClean({ ...places, log: gateway.log, otlp: exported.join(''), events: JSON.stringify(events.all) });
             assert.deepEqual(filesWith(join(gateway.dir, 'data'), MARK), []);

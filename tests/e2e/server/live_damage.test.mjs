@@ -93,6 +93,8 @@ async function assertTold(gateway, what) {
         return /is damaged[^]*Restore\s+a\s+backup/.test(result.stdout + result.stderr) && result;
     }, TIMEOUT_MS, 2000);
     assert.equal(doctor.status, 1);
+    const ready = await dgate(gateway.dir, ['-c', gateway.file, '--ready'], { program: SERVER });
+    assert.deepEqual([ready.status, DAMAGED.test(ready.stderr)], [1, true], what);
     assert.equal(gateway.log.match(/control store: .* is damaged/g).length, 1, `${what}: the control process logs it once`);
 }
 
@@ -128,12 +130,11 @@ test(`each kind of page, ${ROUNDS} times, with seed ${SEED}`, (t) => withServers
 }));
 
 const random = seeded(SEED);
-// The later pages of a large value in meta hold only history, which traffic does not need.
-const kinds = (preferred) => (process.env.ALL_KINDS ? KINDS.filter((kind) => kind !== 'meta continuation') : [preferred]);
+const kinds = (...preferred) => (process.env.ALL_KINDS ? KINDS : preferred);
 const wholePage = () => random.pick(HARMS.slice(0, -1));
 
 test('damage is reported', { concurrency: 4 }, (t) => Promise.all([
-    ...kinds('entries leaf').map((kind) => t.test(`a server with a damaged ${kind} page`, () => withServers(async (servers) => {
+    ...kinds('entries leaf', 'meta continuation').map((kind) => t.test(`a server with a damaged ${kind} page`, () => withServers(async (servers) => {
         const gateway = await servers.start({});
         const [key] = await fill(gateway);
         const expected = await observe(gateway, key);
@@ -207,13 +208,14 @@ test('a worker drops a change that it cannot read, and loads it later', () => wi
     await changed;
 }));
 
-test('--drop-damaged deletes a module entry whose text is damaged', () => withServers(async (servers) => {
+test('--drop-damaged deletes a module entry whose text is damaged, and a damaged history', () => withServers(async (servers) => {
     const first = await servers.start({});
     await fill(first);
     await first.stop();
-    for (const kind of ['entries continuation', 'log continuation']) damage(first, kind, 'zeroed', random);
+    for (const kind of ['entries continuation', 'log continuation', 'meta continuation']) damage(first, kind, 'zeroed', random);
     await assert.rejects(servers.restart(first), /the stored entry default\/n\d+ is damaged.*--drop-damaged/);
-    assert.match((await dgate(first.dir, ['-c', first.file, '--drop-damaged'], { program: SERVER })).stdout, /deleting entry default\/n\d+\ndeleting change log entry\n/);
+    assert.match((await dgate(first.dir, ['-c', first.file, '--drop-damaged'], { program: SERVER })).stdout, /deleting entry default\/n\d+\ndeleting change log entry\ndeleting history\n/);
     const second = await servers.restart(first);
     assert.equal((await second.admin('GET', '/api/v1/backup')).json.storage.length, COUNT - 1);
+    assert.equal((await second.admin('GET', '/readyz')).status, 200);
 }));

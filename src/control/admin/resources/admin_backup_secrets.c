@@ -34,6 +34,8 @@ static json_t *encrypt_item(const struct keyring_key *key, const struct model_re
     json_t *entry = json_pack("{s:o, s:o*, s:o}", "name", json_text_string(ref->name), "namespace",
                               ref->ns.len > 0 ? json_text_string(ref->ns) : NULL, "encrypted",
                               json_text_string(buf_str(&text)));
+    if (ref->kind == MODEL_DOCUMENT)
+        (void)json_object_set_new(entry, "collection", json_text_string(ref->collection));
     buf_finish(&context);
     buf_finish(&plain);
     buf_finish(&text);
@@ -43,8 +45,9 @@ static json_t *encrypt_item(const struct keyring_key *key, const struct model_re
 json_t *admin_backup_secrets_encrypt(const struct keyring_key *key, const struct model_ref *ref,
                                      json_t *resource)
 {
-    return encrypt_item(change_secrets_in_resource(ref->kind, resource) ? key : NULL, ref,
-                        resource);
+    const bool is_secret = change_secrets_in_resource(ref->kind, resource) ||
+                           change_secrets_in_document(ref, resource);
+    return encrypt_item(is_secret ? key : NULL, ref, resource);
 }
 
 json_t *admin_backup_secrets_encrypt_acme(const struct keyring_key *key, json_t *item)
@@ -64,6 +67,7 @@ static json_t *decrypt(const struct keyring *keys, enum model_kind kind, const j
     const struct str text = json_text_member(entry, "encrypted");
     const struct model_ref ref = {.kind = kind,
                                   .ns = json_text_member(entry, "namespace"),
+                                  .collection = json_text_member(entry, "collection"),
                                   .name = json_text_member(entry, "name")};
     buf_init(&context, STORE_KEY_MAX);
     buf_init(&plain, TEXT_MAX);

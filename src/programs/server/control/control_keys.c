@@ -63,8 +63,11 @@ enum err_code control_keys_open(struct control *c, struct err *e)
 void control_keys_activate(struct control *c)
 {
     struct err why = {0};
+    /* UNTIL 0.4: the workers' format. */
+    const bool is_wide = !c->state.is_separate && atomic_load(&c->scoreboard->worker_format) == 0;
     /* The job in key_rotation.c retries. */
-    if (may_switch_now(c) && active_key_set(c->state.store, &c->wanted_key, &why) != ERR_OK)
+    if (may_switch_now(c) &&
+        active_key_set(c->state.store, &c->wanted_key, is_wide, &why) != ERR_OK)
         log_error("encryption", "cannot change the key: %s", why.msg);
     update_cluster(c);
 }

@@ -11,6 +11,7 @@
 #include "core/io/timeout.h"
 #include "process/server_keys.h"
 #include "state/change/change_log.h"
+#include "state/change/pipeline/change.h"
 #include "state/commit/active_key.h"
 #include "state/commit/job.h"
 #include "state/store/store_encryption.h"
@@ -27,6 +28,8 @@ struct key_rotation {
     const struct admin_cluster_host *cluster;
     struct keyring_id wanted;
     struct keyring_id active;
+    const struct change_sink *changes; /* NULL: the store has no resources, so it stays narrow */
+    bool is_wide;
     uint64_t revision; /* of the record that names the active key */
     struct admin_node_call *call;
     bool is_busy; /* a call or a proposal is in progress */
@@ -40,6 +43,18 @@ static bool is_pending(const struct key_rotation *k)
     return strcmp(k->active.text, k->wanted.text) != 0;
 }
 
+static bool can_be_wide(const struct key_rotation *k)
+{
+    return k->is_wide || (k->changes != NULL &&
+                          change_readable_format(k->changes) >= STORE_ENCRYPTION_WIDE_FORMAT);
+}
+
+/* An earlier release has written the record. */
+static bool is_narrow(const struct key_rotation *k)
+{
+    return k->active.text[0] != '\0' && !k->is_wide && k->changes != NULL;
+}
+
 static void read_active(struct key_rotation *k)
 {
     struct store_read *read = NULL;
@@ -47,12 +62,14 @@ static void read_active(struct key_rotation *k)
     if (store_read_begin(k->store, &read, NULL) != ERR_OK)
         return;
     const struct keyring_id active = store_encryption_active(read);
+    const bool is_wide = store_encryption_is_wide(read);
     const uint64_t revision = store_get(read, STORE_RESOURCES, STORE_ENCRYPTION_RECORD, &value)
                                   ? store_value_revision(value)
                                   : 0;
     if (store_read_end(read, NULL) != ERR_OK)
         return;
     k->active = active;
+    k->is_wide = is_wide;
     k->revision = revision;
 }
 
@@ -67,7 +84,7 @@ static void log_active(const struct key_rotation *k)
 /* why is NULL if there is nothing to report. */
 static void retry(struct key_rotation *k, const char *why)
 {
-    if (why != NULL && strcmp(why, k->reported.msg) != 0) {
+    if (why != NULL && is_pending(k) && strcmp(why, k->reported.msg) != 0) {
         log_warn("encryption", "cannot change the key yet: %s", why);
         (void)err_set(&k->reported, ERR_UNAVAILABLE, "%s", why);
     }
@@ -89,11 +106,11 @@ static void on_described(void *user, const struct admin_node_call_result *result
     struct key_rotation *k = user;
     json_t *blockers = admin_encryption_blockers(k->local, result);
     k->call = NULL;
-    if (json_array_size(blockers) > 0 || !is_pending(k)) {
+    if (json_array_size(blockers) > 0 || !(is_pending(k) || (is_narrow(k) && can_be_wide(k)))) {
         retry(k, json_string_value(json_array_get(blockers, 0)));
     } else {
         change_log_new_id(id);
-        active_key_propose(k->engine, &k->wanted, k->revision, id, on_proposed, k);
+        active_key_propose(k->engine, &k->wanted, can_be_wide(k), k->revision, id, on_proposed, k);
     }
     json_decref(blockers);
 }
@@ -102,9 +119,13 @@ static void on_timer(struct timeout *t)
 {
     struct key_rotation *k = container_of(t, struct key_rotation, timer);
     struct engine_status status = {0};
-    if (!is_pending(k) || k->is_busy)
+    if ((!is_pending(k) && !is_narrow(k)) || k->is_busy)
         return;
     engine_status_get(k->engine, &status);
+    if (!is_pending(k) && (!status.is_coordinator || !can_be_wide(k))) {
+        timeout_set(t, SLOW_MS);
+        return;
+    }
     if (!status.is_coordinator) { /* the coordinator may lack the key, and then reports nothing */
         job_failures_set(&SUBJECT, FAST_MS,
                          "cannot change the encryption key yet: another node coordinates that, "
@@ -155,6 +176,7 @@ static void *create_job(const struct job_env *env)
     struct key_rotation *k = mem_alloc(sizeof(*k));
     *k = (struct key_rotation){.store = env->state.store,
                                .engine = env->state.engine,
+                               .changes = env->state.is_separate ? NULL : env->changes,
                                .local = env->local,
                                .cluster = env->cluster,
                                .wanted = server_keys_wanted(env->config)};

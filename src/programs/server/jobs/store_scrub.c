@@ -9,6 +9,7 @@
 #include "core/base/mem.h"
 #include "core/base/now.h"
 #include "core/io/timeout.h"
+#include "process/scoreboard.h"
 #include "state/change/change_reader.h"
 #include "state/change/pipeline/change.h"
 #include "state/commit/job.h"
@@ -25,6 +26,7 @@ static const struct job_failures_subject SUBJECT = {.job = JOB_FAILURES_STORE_SC
 
 struct scrub {
     struct store *store;
+    struct scoreboard *scoreboard;
     struct timeout timer;
     bool has_decoded; /* one pass has decoded all; the checksums show that this still holds */
     enum store_table table;
@@ -72,6 +74,12 @@ static bool check_record(void *user, struct str key, struct str value)
     return s->found.code == ERR_OK;
 }
 
+/* For dgate-server --ready. */
+static void publish_damage(const struct scrub *s)
+{
+    atomic_store(&s->scoreboard->is_store_damaged, store_is_damaged(s->store, NULL) ? 1U : 0U);
+}
+
 static void report(const struct scrub *s, const struct err *e)
 {
     if (job_failures_get(&SUBJECT) == NULL && !store_is_damaged(s->store, NULL)) /* it logs that */
@@ -87,6 +95,7 @@ static void end_pass(struct scrub *s)
 {
     if (s->found.code == ERR_OK)
         store_clear_damage(s->store);
+    publish_damage(s);
     if (store_is_damaged(s->store, &s->found) || s->found.code != ERR_OK) {
         report(s, &s->found);
     } else {
@@ -154,6 +163,7 @@ static void on_timer(struct timeout *t)
     struct err damage = {0};
     timeout_set(t, STEP_MS);
     const bool is_open = store_read_begin(s->store, &s->read, NULL) == ERR_OK;
+    publish_damage(s);
     if (store_is_damaged(s->store, &damage)) /* another reader may have found it */
         report(s, &damage);
     if (!is_open)
@@ -168,8 +178,10 @@ static void on_timer(struct timeout *t)
 static void *create_job(const struct job_env *env)
 {
     struct scrub *s = mem_alloc(sizeof(*s));
-    *s = (struct scrub){
-        .store = env->store, .table = STORE_RESOURCES, .reader = change_get_reader(env->changes)};
+    *s = (struct scrub){.store = env->store,
+                        .scoreboard = env->scoreboard,
+                        .table = STORE_RESOURCES,
+                        .reader = change_get_reader(env->changes)};
     timeout_init(&s->timer, env->loop, on_timer);
     timeout_set(&s->timer, STEP_MS);
     return s;

@@ -263,6 +263,8 @@ static void describe_readiness(void *user, char text[READINESS_TEXT_SIZE])
         why = "the server stops";
     else if (!sv->announced)
         why = "the server starts";
+    else if (atomic_load(&sv->scoreboard->is_store_damaged) != 0)
+        why = "the store is damaged: dgate doctor says what to do";
     else if (scoreboard_count(sv->scoreboard, SCOREBOARD_UP) == 0 &&
              sv->reconfigure.upgraded_from == NULL)
         why = "no worker serves";

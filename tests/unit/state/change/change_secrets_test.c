@@ -92,7 +92,7 @@ static void converts_every_place_of_a_secret(void **state)
         assert_int_equal(put(f, STORE_ENTRIES, entries[k], STR("\0\0\0\0\0\0\0\0{}")), ERR_OK);
     for (size_t i = 0; i < ARRAY_LEN(ids); i++) {
         const char *id = ids[i].text;
-        assert_int_equal(active_key_set(f->store, &ids[i], NULL), ERR_OK);
+        assert_int_equal(active_key_set(f->store, &ids[i], true, NULL), ERR_OK);
         expect(f, STORE_RESOURCES, SECRET, VALUE, id);
         expect(f, STORE_META, STR("was\0secret\0ns\0s\0\0\0\0\0\0\0\0\2"), VALUE, id);
         expect(f, STORE_META, STR("init\0secret\0ns\0s"), STR("hash"), id);
@@ -102,21 +102,46 @@ static void converts_every_place_of_a_secret(void **state)
     }
 }
 
+static void a_wide_record_covers_passwords_and_records(void **state)
+{
+    struct fixture *f = *state;
+    const struct str user = STR("document\0ns\0c\0user:ada");
+    const struct str other = STR("document\0ns\0c\0ada");
+    const struct str password = STR("{\"data\":{\"password\":\"hash\"}}");
+    const struct str record = STR("init\0record\0secret\0ns\0s\0file");
+    const struct str earlier = STR("owner\0\0\0\0\0\0\0\0\4init\0record\0secret\0ns\0s\0file");
+    const struct keyring_id ids[] = {f->keys.v[0].id, f->keys.v[0].id, f->keys.v[1].id, {""}};
+    assert_int_equal(active_key_set(f->store, &ids[0], false, NULL), ERR_OK);
+    assert_int_equal(put(f, STORE_DOCUMENTS, user, password), ERR_OK);
+    assert_int_equal(put(f, STORE_DOCUMENTS, other, password), ERR_OK);
+    assert_int_equal(put(f, STORE_RESOURCES, SECRET, VALUE), ERR_OK);
+    assert_int_equal(put(f, STORE_META, earlier, STR("{\"id\":\"a\"}")), ERR_OK);
+    assert_int_equal(put(f, STORE_META, record, STR("{\"id\":\"b\"}")), ERR_OK);
+    for (size_t i = 0; i < ARRAY_LEN(ids); i++) {
+        const char *id = i > 0 ? ids[i].text : "";
+        assert_int_equal(active_key_set(f->store, &ids[i], i > 0, NULL), ERR_OK);
+        expect(f, STORE_DOCUMENTS, user, password, id);
+        expect(f, STORE_DOCUMENTS, other, password, "");
+        expect(f, STORE_META, record, STR("{\"id\":\"b\"}"), id);
+        expect(f, STORE_META, earlier, STR("{\"id\":\"a\"}"), id);
+    }
+}
+
 static void converts_a_proposal_from_before_the_rotation(void **state)
 {
     struct fixture *f = *state;
     struct str old = {0};
     struct keyring only_new = {.n = 1, .v = {f->keys.v[1]}};
-    assert_int_equal(active_key_set(f->store, &f->keys.v[0].id, NULL), ERR_OK);
+    assert_int_equal(active_key_set(f->store, &f->keys.v[0].id, true, NULL), ERR_OK);
     assert_int_equal(store_encryption_prepare(f->store, STORE_RESOURCES, SECRET, VALUE, &old, NULL),
                      ERR_OK);
     assert_true(str_eq(keyring_id_of(old), str_of(f->keys.v[0].id.text)));
-    assert_int_equal(active_key_set(f->store, &f->keys.v[1].id, NULL), ERR_OK);
+    assert_int_equal(active_key_set(f->store, &f->keys.v[1].id, true, NULL), ERR_OK);
     assert_int_equal(put(f, STORE_RESOURCES, SECRET, old), ERR_OK);
     expect(f, STORE_RESOURCES, SECRET, VALUE, f->keys.v[1].id.text);
     store_set_keys(f->store, &only_new, change_secrets_in_value);
     assert_int_equal(put(f, STORE_RESOURCES, SECRET, old), ERR_UNAVAILABLE);
-    assert_int_equal(active_key_set(f->store, &f->keys.v[0].id, NULL), ERR_UNAVAILABLE);
+    assert_int_equal(active_key_set(f->store, &f->keys.v[0].id, true, NULL), ERR_UNAVAILABLE);
     expect(f, STORE_RESOURCES, SECRET, VALUE, f->keys.v[1].id.text);
     str_free(old);
 }
@@ -127,7 +152,7 @@ static void does_not_decrypt_the_value_of_another_resource(void **state)
     struct store_read *r = NULL;
     struct str encrypted = {0};
     struct str value = {0};
-    assert_int_equal(active_key_set(f->store, &f->keys.v[0].id, NULL), ERR_OK);
+    assert_int_equal(active_key_set(f->store, &f->keys.v[0].id, true, NULL), ERR_OK);
     assert_int_equal(
         store_encryption_prepare(f->store, STORE_RESOURCES, SECRET, VALUE, &encrypted, NULL),
         ERR_OK);
@@ -136,7 +161,7 @@ static void does_not_decrypt_the_value_of_another_resource(void **state)
     assert_true(store_get(r, STORE_RESOURCES, STR("secret\0other\0s"), &value));
     assert_true(str_eq(store_value_json(value), encrypted));
     store_read_close(r);
-    assert_int_equal(active_key_set(f->store, &f->keys.v[1].id, NULL), ERR_OK);
+    assert_int_equal(active_key_set(f->store, &f->keys.v[1].id, true, NULL), ERR_OK);
     str_free(encrypted);
 }
 
@@ -144,6 +169,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(converts_every_place_of_a_secret, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_wide_record_covers_passwords_and_records, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(converts_a_proposal_from_before_the_rotation, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(does_not_decrypt_the_value_of_another_resource, setup,
