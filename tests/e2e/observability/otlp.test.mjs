@@ -97,7 +97,7 @@ test('upstream query strings are not exported', async () => {
         await gateway.put('route', { name: 'm', paths: ['/m'], methods: ['*'], service: 's', modules: ['m'] });
         for (const path of ['/k', '/m']) assert.equal((await gateway.proxy(path)).status, 200);
         const spans = await spansOf(collector, 5);
-        assert.deepEqual(spans.map((s) => s.attributes['url.full']).filter(Boolean), [`${url}/x/k`, `${url}/y/m`]);
+        assert.deepEqual(spans.map((s) => s.attributes['url.full']).filter(Boolean), [`${url}/(hidden)`, `${url}/y/m`]);
         for (const { text } of collector.exports) assert.doesNotMatch(text, /secret/);
     });
 });
