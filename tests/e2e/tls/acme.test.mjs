@@ -53,8 +53,9 @@ test('a domain gets a certificate for all of its hosts, and keeps it', async () 
         const expiry = () => gateway.admin('GET', '/api/v1/stats/server').then((got) => got.json.data.certificates.find((c) => c.name === 'domain default/shop'));
         assert.ok(Date.parse((await until('its end is known', expiry)).expiresAt) > Date.now());
 
-        // No module and no backup sees the keys.
-        const backup = await gateway.admin('GET', '/api/v1/backup');
+        // A backup has the keys, unless it is asked to omit them.
+        assert.match((await gateway.admin('GET', '/api/v1/backup')).text, /PRIVATE KEY/);
+        const backup = await gateway.admin('GET', '/api/v1/backup?acme=false');
         assert.equal(backup.status, 200);
         assert.doesNotMatch(backup.text, /PRIVATE KEY/);
 

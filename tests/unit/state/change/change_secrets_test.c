@@ -158,9 +158,10 @@ static void does_not_decrypt_the_value_of_another_resource(void **state)
         ERR_OK);
     assert_int_equal(put(f, STORE_RESOURCES, STR("secret\0other\0s"), encrypted), ERR_OK);
     assert_int_equal(store_read_begin(f->store, &r, NULL), ERR_OK);
-    assert_true(store_get(r, STORE_RESOURCES, STR("secret\0other\0s"), &value));
-    assert_true(str_eq(store_value_json(value), encrypted));
-    store_read_close(r);
+    /* The node has the key, so the value counts as damaged. */
+    assert_false(store_get(r, STORE_RESOURCES, STR("secret\0other\0s"), &value));
+    assert_int_equal(value.len, 0);
+    assert_int_equal(store_read_end(r, NULL), ERR_IO);
     assert_int_equal(active_key_set(f->store, &f->keys.v[1].id, true, NULL), ERR_OK);
     str_free(encrypted);
 }
