@@ -18,7 +18,7 @@ const CASES: Record<string, (i: number) => object> = {
     'open': (i) => ({ paths: [`/api/v1/r${i}/{id}`] }),
     'guarded': (i) => ({ paths: [`/g${i}/**`], policies }),
     'below a guarded route': (i) => ({ paths: [`/g${i}/upload`], policies }),
-    'below a guarded route, with a gap': (i) => ({ paths: [`/g${i}/open`] }),
+    'open below a guarded route': (i) => ({ paths: [`/g${i}/open`], policies: { access: false } }),
     'expression': (i) => ({ paths: [`~/e${i}/[0-9]+`] }),
     'stripPath': (i) => ({ paths: [`/s${i}/**`], stripPath: true, service: 'other' }),
     'rewrite': (i) => ({ paths: [`/w${i}/**`], policies: { rewrite: { prefix: `/v2/w${i}` } } }),

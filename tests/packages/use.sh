@@ -14,7 +14,7 @@ until_true() {
 }
 answers() { [ "$(curl -s "$1")" = "$2" ]; }
 expect() { answers "$1" "$2" || fail "$1: $(curl -si "$1")"; }
-put() { curl -sf -X PUT "$admin/api/v1/$1" -d "$2" >/dev/null || fail "PUT $1 $2"; }
+put() { curl -sf -X PUT ${DGATE_ADMIN_TOKEN:+-H "X-DGate-Key: $DGATE_ADMIN_TOKEN"} "$admin/api/v1/$1" -d "$2" >/dev/null || fail "PUT $1 $2"; }
 
 use() {
     step "a route and a module"
