@@ -156,7 +156,7 @@ test('a secret in any place reaches its upstream, and nobody else', () => {
             assert.equal(traced.status, 201, traced.text);
             const send = (host, path, headers) => gateway.proxy(path, { headers: { Host: `${host}.localhost`, ...headers } });
             for (const [ns, version] of [['file', 1], ['applied', 2]]) {
-                await send(ns, `/app/x?page=7&access%5Ftoken=${MARK}-client&next=%2Fa%3Ftoken%3D${MARK}-nested&a=1;key=${MARK}-semicolon`, { Referer: `http://a.localhost/?sig=${MARK}-referer` });
+                await send(ns, `/app/x?page=7&access%5Ftoken=${MARK}-client&next=%2Fa%3Ftoken%3D${MARK}-nested&a=1;key=${MARK}-semicolon&code=${MARK}-code&state=1`, { Referer: `http://a.localhost/?sig=${MARK}-referer` });
                 assert.match(received.findLast((each) => each.includes('x-secret')), new RegExp(`"x-account":"${env(version).HEADER}"`));
                 await send(ns, '/app/x', { 'X-Beta': env(version).CONDITION });
                 assert.ok((await send(ns, `/hook/${env(version).ROUTE_PATH}/x`)).status >= 500);
@@ -272,4 +272,15 @@ test('a rollback keeps secret values, and stops if they would go elsewhere', () 
     await isState('a', 'leaked');
     await post('rollback', { undo });
     await isState('a', 'for-b');
+}));
+
+test("a message about a guard omits the value of a route's condition", () => withGateway({}, async (gateway) => {
+    const policies = { access: { allow: ['10.0.0.0/8'] } };
+    const when = { query: { token: `${MARK}-condition` } };
+    await gateway.put('service', { name: 'app', urls: ['http://127.0.0.1:1'] });
+    await gateway.put('route', { name: 'staff', paths: ['/app/**'], service: 'app', when, policies });
+    const { status, text } = await gateway.admin('PUT', '/api/v1/route', { name: 'open', paths: ['/app/x'], service: 'app', when });
+    assert.equal(status, 400, text);
+    assert.match(text, /GET \/app\/x with the parameter token gets 403/);
+    assertClean({ text });
 }));

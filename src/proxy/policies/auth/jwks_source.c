@@ -42,11 +42,23 @@ static struct str origin_of(struct str url)
     return str_slice(url, 0, str_index(url, '/', authority));
 }
 
-/* Every token names its issuer, but the path or query of a JWKS may be a secret. */
+struct str jwks_source_shown_url(struct str url)
+{
+    const struct str origin = origin_of(url);
+    const char *at = origin.len > 0 ? memrchr(origin.p, '@', origin.len) : NULL;
+    return at != NULL ? str_skip(origin, (size_t)(at - origin.p) + 1) : origin;
+}
+
+struct str jwks_source_shown_issuer(struct str issuer)
+{
+    return str_slice(issuer, 0, str_index(issuer, '?', 0));
+}
+
 struct str jwks_source_name(struct str text)
 {
     const struct str name = next_line(&text);
-    return str_starts(name, STR(ISSUER_PREFIX)) ? name : origin_of(name);
+    return str_starts(name, STR(ISSUER_PREFIX)) ? jwks_source_shown_issuer(name)
+                                                : jwks_source_shown_url(name);
 }
 
 struct jwks_source jwks_source_parse(struct str text)

@@ -24,6 +24,11 @@ char *jwks_source_create(const json_t *section, struct str issuer);
 /* The result points into text. */
 struct jwks_source jwks_source_parse(struct str text);
 
+/* Return what the log may show. Of a provider's URL, the user, path or query may be a secret. An
+ * issuer keeps its path, which every token names. */
+struct str jwks_source_shown_url(struct str url);
+struct str jwks_source_shown_issuer(struct str issuer);
+
 /* Returns the part of text that names the source in the log. */
 struct str jwks_source_name(struct str text);
 

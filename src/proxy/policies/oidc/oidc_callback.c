@@ -6,6 +6,7 @@
 #include "core/codec/json/json.h"
 #include "proxy/policies/auth/auth_config.h"
 #include "proxy/policies/auth/email_claims.h"
+#include "proxy/policies/auth/jwks_source.h"
 #include "proxy/policies/oidc/oidc_client_auth.h"
 #include "proxy/policies/oidc/oidc_state.h"
 #include "proxy/request/proxy_error.h"
@@ -14,8 +15,8 @@ static void warn(const struct proxy_request *r, const char *text, struct str why
 {
     struct oidc_config *l = oidc_state_config(r);
     if (log_limit_allows(&l->failure_log))
-        log_warn("proxy", "login at %.*s in namespace %s: %s: %.*s", STR_ARG(l->rules.issuer),
-                 l->ns, text, STR_ARG(why));
+        log_warn("proxy", "login at %.*s in namespace %s: %s: %.*s",
+                 STR_ARG(jwks_source_shown_issuer(l->rules.issuer)), l->ns, text, STR_ARG(why));
 }
 
 static enum proxy_action fail(struct proxy_request *r, enum proxy_code code, const char *text,

@@ -18,6 +18,7 @@
 #include "http/fetch/fetch_json.h"
 #include "proxy/policies/auth/email_claims.h"
 #include "proxy/policies/auth/jwks.h"
+#include "proxy/policies/auth/jwks_source.h"
 #include "proxy/policies/auth/oidc_discovery.h"
 #include "proxy/policies/oidc/oidc_client_auth.h"
 #include "proxy/policies/oidc/oidc_config.h"
@@ -91,7 +92,8 @@ static void fail(struct login *l, const char *what, const char *why, const char 
     struct oidc_config *client = l->console->client;
     (void)err_set(&e, ERR_UNAVAILABLE, "%s: %s", what, why);
     if (log_limit_allows(&client->failure_log)) {
-        log_warn("admin", "single sign-on at %.*s: %s%s%s", STR_ARG(client->rules.issuer), e.msg,
+        log_warn("admin", "single sign-on at %.*s: %s%s%s",
+                 STR_ARG(jwks_source_shown_issuer(client->rules.issuer)), e.msg,
                  detail != NULL ? ": " : "", detail != NULL ? detail : "");
     }
     finish(l, NULL, &e);

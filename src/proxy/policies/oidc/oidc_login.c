@@ -13,6 +13,7 @@
 #include "core/base/time_units.h"
 #include "core/codec/json/json.h"
 #include "core/credentials/credential.h"
+#include "proxy/policies/auth/jwks_source.h"
 #include "proxy/policies/auth/oidc_discovery.h"
 #include "proxy/policies/oidc/oidc_attempt.h"
 #include "proxy/policies/oidc/oidc_cookie.h"
@@ -134,7 +135,7 @@ static enum proxy_action create_session(struct proxy_request *r)
         log_warn("proxy",
                  "login at %.*s in namespace %s: %s without a refresh token; the provider may need "
                  "the scope offline_access, or authParams such as access_type: offline",
-                 STR_ARG(l->policy->rules.issuer), l->policy->ns,
+                 STR_ARG(jwks_source_shown_issuer(l->policy->rules.issuer)), l->policy->ns,
                  l->keeps_access_token
                      ? "sessions with login.accessTokenHeader end with their access token"
                      : "login.refresh has no effect");
@@ -226,7 +227,7 @@ static void warn_of_mix_up(const struct proxy_request *r)
         log_warn("proxy",
                  "login at %.*s in namespace %s is open to mix-up attacks: the provider does not "
                  "support RFC 9207 and shares %.*s with another issuer; set login.callback",
-                 STR_ARG(l->rules.issuer), l->ns, STR_ARG(l->callback));
+                 STR_ARG(jwks_source_shown_issuer(l->rules.issuer)), l->ns, STR_ARG(l->callback));
     }
 }
 

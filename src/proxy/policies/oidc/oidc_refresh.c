@@ -22,6 +22,7 @@
 #include "http/fetch/fetch_json.h"
 #include "process/worker_links.h"
 #include "proxy/policies/auth/email_claims.h"
+#include "proxy/policies/auth/jwks_source.h"
 #include "proxy/policies/auth/jwt.h"
 #include "proxy/policies/oidc/oidc_refresh_lease.h"
 #include "proxy/policies/oidc/oidc_session.h"
@@ -144,7 +145,7 @@ static void warn(const struct token_refresh *n, const char *what, const char *en
                  const char *why)
 {
     log_warn("server", "%s: %.*s: %s (namespace %.*s)", what,
-             STR_ARG(json_text_member(n->params, endpoint)), why,
+             STR_ARG(jwks_source_shown_url(json_text_member(n->params, endpoint))), why,
              STR_ARG(json_text_member(n->params, "namespace")));
 }
 
@@ -347,7 +348,7 @@ static void on_tokens(void *user, const struct fetch_json_response *response)
         return;
     }
     log_info("server", "session ended: %.*s rejected its refresh token: %s (namespace %.*s)",
-             STR_ARG(json_text_member(n->params, "url")), why.msg,
+             STR_ARG(jwks_source_shown_url(json_text_member(n->params, "url"))), why.msg,
              STR_ARG(json_text_member(n->params, "namespace")));
     n->is_rejected = true;
     save(n, finish);

@@ -6,6 +6,7 @@
 #include "config/routing/path_overlap.h"
 #include "config/routing/path_pattern.h"
 #include "core/codec/http/http_head.h"
+#include "core/codec/url.h"
 #include "state/change/gaps/gap_target.h"
 
 enum {
@@ -115,19 +116,20 @@ static struct route_samples_route *winner_of(struct search *s, struct str path,
     return router_select(s->router, &s->sample.request, m) == ROUTER_FOUND ? m->target : NULL;
 }
 
+/* Names a header or parameter, but not its value: that of a condition may be a hidden field. */
 static void note_path(const struct search *s, size_t side, struct str path)
 {
     struct gap_probe *p = s->probe;
     const struct http_head *head = &s->sample.head;
-    const struct str query = str_slice(head->target, 0, head->target.len - 1);
+    struct str query = str_skip(head->target, head->target.len > 0);
+    struct url_param param;
     const struct http_header *header = head->headers.n > 0 ? &head->headers.v[0] : NULL;
     if (side == 0) {
         (void)snprintf(p->path, sizeof(p->path), "%.*s", STR_ARG(path));
         return;
     }
-    const int len =
-        snprintf(p->request, sizeof(p->request), "%.*s %s%.*s%.*s",
-                 STR_ARG(s->sample.request.method), s->host, STR_ARG(path), STR_ARG(query));
+    const int len = snprintf(p->request, sizeof(p->request), "%.*s %s%.*s",
+                             STR_ARG(s->sample.request.method), s->host, STR_ARG(path));
     const struct str chosen = route_target_chosen(&s->targets[1]);
     if (chosen.len > 0 && (size_t)len < sizeof(p->request)) {
         (void)snprintf(p->request + len, sizeof(p->request) - (size_t)len, " with a chosen {%.*s}",
@@ -135,6 +137,9 @@ static void note_path(const struct search *s, size_t side, struct str path)
     } else if (header != NULL && (size_t)len < sizeof(p->request)) {
         (void)snprintf(p->request + len, sizeof(p->request) - (size_t)len, " with the header %.*s",
                        STR_ARG(header->name));
+    } else if (url_next_param(&query, &param) && (size_t)len < sizeof(p->request)) {
+        (void)snprintf(p->request + len, sizeof(p->request) - (size_t)len,
+                       " with the parameter %.*s", STR_ARG(param.name));
     }
 }
 
