@@ -1,12 +1,12 @@
 // One line that does not say "open" keeps every guard, or is rejected.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import http from 'node:http';
 import { join, posix } from 'node:path';
 import test, { after, before } from 'node:test';
 import { cli } from '../lib/cli.mjs';
-import { freePort, Gateway, request } from '../lib/gateway.mjs';
+import { freePort, Gateway, request, temporaryDirectory } from '../lib/gateway.mjs';
 import { importText } from '../lib/site_import.mjs';
 
 const KEY = 'k'.repeat(32);
@@ -79,18 +79,24 @@ const EDITS = [
 ];
 
 const app = http.createServer((req, res) => res.setHeader('X-Path', posix.normalize(decodeURIComponent(req.url))).end());
+const folder = temporaryDirectory();
 let gateway, side;
 let count = 0;
 before(async () => {
     await once(app.listen(0, '127.0.0.1'), 'listening');
     side = await freePort();
+    for (const file of ['.git/x', 'v1/page']) {
+        mkdirSync(join(folder, file, '..'));
+        writeFileSync(join(folder, file), '');
+    }
     gateway = await new Gateway({
-        workers: 1, proxy: { listener_ports: [`${side}`] }, listeners: [{ name: 'side', namespaces: ['default'], port: side }], services: [{ name: 'up', urls: [`http://127.0.0.1:${app.address().port}`] }],
+        workers: 1, proxy: { listener_ports: [`${side}`], static_dirs: [`default:${folder}`] }, listeners: [{ name: 'side', namespaces: ['default'], port: side }], services: [{ name: 'up', urls: [`http://127.0.0.1:${app.address().port}`] }],
         modules: Object.entries(MODULES).map(([name, payloadRaw]) => ({ name, payloadRaw })),
     }).start();
 });
 after(async () => {
     await gateway?.remove();
+    rmSync(folder, { recursive: true });
     app.close().closeAllConnections();
 });
 
@@ -133,12 +139,56 @@ test('the line that an error names opens only its own path', async () => {
     }
 });
 
+async function applySite(lines) {
+    const host = `e${++count}.localhost`;
+    const file = join(gateway.dir, 'edit.yaml');
+    writeFileSync(file, `sites:\n  http://${host}: { upstream: "127.0.0.1:${app.address().port}", ${lines.replaceAll('FOLDER', folder)} }\n`);
+    return { ...await cli(gateway.adminUrl, `apply -f ${file}`), get: async (path) => (await gateway.proxy(path, { headers: { host } })).status };
+}
+
+// [the other lines of a site with an upstream, the fix that the error names, a request that the fix closes]
+for (const [lines, fix, path] of [
+    ['/.git: { respond: 404 }, /en/**: { stripPath: true }', '/en/.git', '/en/.git/x'],
+    ['access: 127.0.0.0/8, /.git/**: { respond: 403 }, /en/**: { stripPath: true, access: 127.0.0.0/8 }', '/en/.git/**', '/en/.git/x'],
+    ['/app/.env: { respond: 404 }, /en/**: { rewrite: "/app/{*}" }', '/en/.env', '/en/.env'],
+    ['/en/.git: { respond: 404 }, /en/**: { stripPath: true }', '/.git', '/.git/x'],
+    ['/old*: { respond: 404 }, "/{lang}/v1/**": { stripPath: true }', '/{lang}/v1/old*', '/en/v1/older'],
+    ['"~/(logs|.*[.]bak)": { respond: 404 }, /en/**: { stripPath: true }', '~/en(?:/(logs|.*[.]bak))', '/en/logs/x'],
+    ['/ops/**: { respond: { status: 403, unless: [10.0.0.0/8] } }, /en/**: { stripPath: true }', '/en/ops/**', '/en/ops/x'],
+    ['folder: FOLDER, /.git: { respond: 404 }, /en/**: FOLDER', '/en/.git', '/en/.git/x'],
+]) {
+    test(`a way around a 403 or 404 is rejected with its fix: ${lines}`, async () => {
+        assert.ok((await applySite(lines)).stderr.includes(`add the path ${fix} with respond: 404`));
+        const { status, stderr, get } = await applySite(`${lines}, "${fix}": { respond: 404 }`);
+        assert.equal(status, 0, stderr);
+        assert.deepEqual([await get(path), await get('/en/v1/page')], [404, 200]);
+    });
+}
+
+test('a rewrite that names a closed path, or cannot reach one, is accepted', async () => {
+    const template = '/.git: { respond: 404 }, "~/(en|de)/(.*)": { rewrite: "/{2}"';
+    assert.match((await applySite(`${template} }`)).stderr, /reaches what \/\.git closes, .* accept this with tags: \[accept:path_bypass\]/);
+    for (const [lines, path] of [
+        [`${template}, tags: ["accept:path_bypass"] }`, '/en/.git'],
+        ['"~.*[.]php": { respond: 404 }, /app/**: { rewrite: /index.php }', '/app/x'],
+        ['"~.*[.]php": { respond: 404 }, /app/**: { rewrite: "/index.php/{*}" }', '/app/x'],
+        ['"~.*[.]php": { respond: 404 }, "/app/{page}": { rewrite: "/{page}.php" }', '/app/x'],
+        ['/internal: { respond: 404 }, /files/**: { rewrite: "/internal/{*}" }', '/files/x'],
+        ['/*.sql: { respond: 404 }, "~.*/[.](?!well-known).*": { respond: 404 }, /en/**: { stripPath: true }, "~/de/(.*)": { rewrite: "/{1}" }', '/en/x'],
+    ]) {
+        const { status, stderr, get } = await applySite(lines);
+        assert.equal(status, 0, `${lines}: ${stderr}`);
+        assert.equal(await get(path), 200, lines);
+    }
+});
+
 test('a guard that is added to an imported site covers the paths below it, and an imported one does not', async () => {
     const { output } = importText('nginx', `server { listen 80; server_name imported.localhost;
         location / { proxy_pass http://127.0.0.1:${app.address().port}; }
         location /en/ { proxy_pass http://127.0.0.1:${app.address().port}/; }
         location = /page { allow 10.0.0.1; deny all; proxy_pass http://127.0.0.1:${app.address().port}; }
-        location = /hidden { return 404; } }`);
+        location = /hidden { return 404; }
+        location /closed/ { deny all; } }`);
     const file = join(gateway.dir, 'imported.yaml');
     const sites = output.slice(output.search(/^sites:/m)).replace(/^ {2}\S.*:$/m, '  http://imported.localhost:');
     writeFileSync(file, `${sites.trimEnd()}\n    /mine: { upstream: "127.0.0.1:1", access: 10.0.0.2 }\n    /en/mine: { access: 10.0.0.2, upstream: "127.0.0.1:1" }\n`);

@@ -140,6 +140,13 @@ function mayReach(route: Route, other: Route): boolean {
     return isShared && (isRewritten(route) || isRewritten(other));
 }
 
+/** Whether a changed path may lead to what the route denies. */
+function mayBeBypassed({ pattern, settings }: Route, routes: Route[]): boolean {
+    if (![403, 404].includes(statusIn(settings.respond) as number) || ["/", "/**"].includes(pattern.text)) return false;
+    const servers = routes.filter((other) => mayOverlap(other.pattern.tests, pattern.tests));
+    return servers.some((server) => routes.some((other) => other !== server && mayReach(other, server)));
+}
+
 /** Whether DGate would extend the route's guard or denial to paths below its pattern that the source leaves open. */
 function coversMore(route: Route, routes: Route[]): boolean {
     const { pattern, handling, settings } = route;
@@ -158,6 +165,7 @@ function coversMore(route: Route, routes: Route[]): boolean {
 function exceptionsOf(route: Route, routes: Route[], guarded: Route[], { report }: Output): Fields {
     const exceptions: Fields = {};
     const tags = new Set<string>(guarded.includes(route) && coversMore(route, routes) ? [SOURCE_TAG] : []);
+    if (mayBeBypassed(route, routes)) tags.add(SOURCE_TAG);
     for (const other of guarded) {
         const blocks = rejects(other.handling) && other.pattern.text !== "/**" && other.pattern !== route.pattern;
         const isBelow = mayLieBelow(route, other);

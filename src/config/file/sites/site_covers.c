@@ -73,7 +73,9 @@ static void add_cover(const struct claim *c, struct path_pattern *pattern)
         if (value != NULL && keeps_condition(c, conditions[i]))
             site_block_add(&p->block, conditions[i], json_incref(value));
     }
-    json_t *variant = json_sprintf("cover %u %s %s", c->guards, c->path->name, c->origin->name);
+    /* A further guard keeps the name, so that the route is changed and not replaced. */
+    json_t *variant = json_sprintf("%s %s %s", c->guards == SITE_TREE_RESPOND ? "denial" : "cover",
+                                   c->path->name, c->origin->name);
     site_address_path_name(c->tree->name, str_of(p->text), json_text_str(variant), p->name);
     json_decref(variant);
     const bool ignores_site = c->guards != SITE_TREE_RESPOND && site_covers_site_selects(c->tree) &&
@@ -191,6 +193,11 @@ static bool have_same_source(const struct site_tree *t, const struct site_tree_p
 {
     const char *source = source_of(t, own);
     return source != NULL && site_block_has_tag(&guarded->block, source);
+}
+
+bool site_covers_is_imported(const struct site_tree *t, const struct site_tree_path *guarded)
+{
+    return have_same_source(t, guarded, guarded);
 }
 
 static bool is_open(const struct site_tree *t, const struct site_tree_path *own,

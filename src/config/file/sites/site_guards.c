@@ -79,15 +79,20 @@ static bool rejects_all(const struct site_tree_path *p)
     return rejects;
 }
 
+bool site_guards_is_exempt(const struct site_tree *t, const struct site_tree_path *p)
+{
+    const bool is_site = p == t->v[t->n - 1];
+    return rejects_all(p) ||
+           site_block_has_tag(is_site ? t->site : &p->origin->block, RESTRICTIONS_BYPASS_TAG);
+}
+
 bool site_guards_find_lack(const struct site_tree *t, const struct site_tree_path *guarded,
                            const struct site_tree_path *other, struct site_guards_lack *ret)
 {
     const bool lacks = lacks_module(other, json_object_get(guarded->route, "guards"), ret) ||
                        lacks_guard(guarded, other, "access", ret) ||
                        lacks_guard(guarded, other, "auth", ret);
-    const bool is_site = other == t->v[t->n - 1];
-    return lacks && !rejects_all(other) &&
-           !site_block_has_tag(is_site ? t->site : &other->origin->block, RESTRICTIONS_BYPASS_TAG);
+    return lacks && !site_guards_is_exempt(t, other);
 }
 
 json_t *site_guards_advice(const struct site_tree *t, const struct site_tree_path *p,

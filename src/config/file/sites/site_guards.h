@@ -23,6 +23,9 @@ struct site_guards_lack {
     char text[RESTRICTIONS_TEXT_SIZE]; /* with the rule, if only that is missing */
 };
 
+/* Returns true if a path may lead to guarded ones: it accepts that, or rejects all requests. */
+bool site_guards_is_exempt(const struct site_tree *t, const struct site_tree_path *p);
+
 /* Finds a guard of one path's route that the other's lacks, and does not end on purpose. */
 bool site_guards_find_lack(const struct site_tree *t, const struct site_tree_path *guarded,
                            const struct site_tree_path *other, struct site_guards_lack *ret);

@@ -4,11 +4,13 @@
 #include <ctype.h>
 
 #include "config/file/sites/site_chain.h"
+#include "config/file/sites/site_covers.h"
 #include "config/file/sites/site_guards.h"
 #include "config/file/sites/site_mapping.h"
 #include "config/file/sites/site_pattern.h"
 #include "config/model/policies/policies_variables.h"
 #include "config/model/services/service_url.h"
+#include "config/routing/path_cover.h"
 #include "config/routing/path_pattern.h"
 #include "config/routing/path_sets.h"
 #include "core/base/buf.h"
@@ -90,20 +92,26 @@ static bool add_rest(struct buf *b, struct str rest)
     return fits;
 }
 
-/* Returns a new pattern of what the target would get for the requests of p; NULL if that is unknown. */
-static struct path_pattern *image_of(const struct use *u, const struct site_tree_path *p)
+/* Returns a new pattern of what the target would get for the requests of a pattern; NULL if that is
+ * unknown. */
+static struct path_pattern *image_of_pattern(const struct use *u, const struct path_pattern *p)
 {
+    const struct str text = path_pattern_text(p);
     struct buf b;
     buf_init(&b, PATH_PATTERN_TEXT_MAX);
     const bool is_known =
         buf_add(&b, STR("~")) && site_pattern_quote(&b, u->base) &&
-        (u->template.len > 0
-             ? p == u->anchor && add_template(&b, u->template, p->pattern)
-             : str_starts(str_of(p->text), u->from) && site_pattern_quote(&b, u->to) &&
-                   add_rest(&b, str_skip(str_of(p->text), u->from.len)));
+        (u->template.len > 0 ? add_template(&b, u->template, p)
+                             : str_starts(text, u->from) && site_pattern_quote(&b, u->to) &&
+                                   add_rest(&b, str_skip(text, u->from.len)));
     struct path_pattern *image = is_known ? compile(buf_str(&b)) : NULL;
     buf_finish(&b);
     return image;
+}
+
+static struct path_pattern *image_of(const struct use *u, const struct site_tree_path *p)
+{
+    return u->template.len == 0 || p == u->anchor ? image_of_pattern(u, p->pattern) : NULL;
 }
 
 /* --- uses --- */
@@ -364,6 +372,172 @@ static void check_uses(struct uses *all)
     }
 }
 
+/* --- paths that respond with 403 or 404 --- */
+
+struct denial {
+    const struct site_tree_path *path;
+    const struct use *use;      /* that would serve its requests */
+    struct path_pattern *image; /* of all that it covers */
+};
+
+/* Returns the path that would serve the requests of a denial. That is itself if it has unless. */
+static const struct site_tree_path *server_of(const struct site_tree *t,
+                                              const struct site_tree_path *p)
+{
+    for (size_t i = p->levels.n; i-- > 1;) {
+        const struct site_tree_level *l = &p->levels.v[i];
+        if (l->takes == SITE_TREE_ALL && !site_block_responds_by(l->block, "respond"))
+            return l->path;
+    }
+    return t->v[t->n - 1];
+}
+
+/* Returns a new pattern of the requests that other sends to the denied paths, or NULL. */
+static struct path_pattern *mirror_of(const struct denial *d, const struct use *other)
+{
+    if (other->template.len > 0)
+        return NULL;
+    const bool is_regex = path_pattern_is_regex(d->path->pattern);
+    struct str rest = str_skip(str_of(d->path->text), is_regex ? 1 : d->use->from.len);
+    rest = str_skip(rest, str_starts(rest, STR("^")) ? 1 : 0);
+    json_t *denied = json_sprintf("%.*s%.*s%.*s", STR_ARG(d->use->base), STR_ARG(d->use->to),
+                                  STR_ARG(is_regex ? STR("") : rest));
+    json_t *start = json_sprintf("%.*s%.*s", STR_ARG(other->base), STR_ARG(other->to));
+    const bool is_inside = str_starts(json_text_str(denied), json_text_str(start));
+    const struct str below =
+        is_inside ? str_skip(json_text_str(denied), json_string_length(start)) : STR("");
+    struct buf b;
+    buf_init(&b, PATH_PATTERN_TEXT_MAX);
+    const bool is_known =
+        is_regex
+            ? is_inside && !str_contains(other->from, STR("{")) && buf_add(&b, STR("~")) &&
+                  site_pattern_quote(&b, other->from) && site_pattern_quote(&b, below) &&
+                  buf_addf(&b, str_contains(rest, STR("|")) ? "(?:%.*s)" : "%.*s", STR_ARG(rest))
+            : str_starts(below, STR("/")) && buf_add(&b, other->from) && buf_add(&b, below);
+    struct path_pattern *mirror = is_known ? compile(buf_str(&b)) : NULL;
+    buf_finish(&b);
+    json_decref(start);
+    json_decref(denied);
+    return mirror;
+}
+
+/* Without a mirror, returns a new pattern of the requests that end as a denied path does, or NULL. */
+static struct path_pattern *requests_for(struct str denied, const struct use *other)
+{
+    const bool has_template = other->template.len > 0;
+    const size_t skipped =
+        has_template ? path_sets_prefix(other->image).len : other->base.len + other->to.len;
+    struct buf b;
+    buf_init(&b, PATH_PATTERN_TEXT_MAX);
+    const bool is_known =
+        denied.len > skipped && buf_add(&b, STR("~")) &&
+        (has_template ? buf_add(&b, STR(".*")) : site_pattern_quote(&b, other->from)) &&
+        site_pattern_quote(&b, str_skip(denied, skipped));
+    struct path_pattern *requests = is_known ? compile(buf_str(&b)) : NULL;
+    buf_finish(&b);
+    return requests;
+}
+
+/* A guard of its own is a decision about a path. That of a whole mapping is not. */
+static bool closes(const struct site_tree_path *p, const struct use *other)
+{
+    const bool is_mapped = other->from.len + other->to.len + other->template.len > 0;
+    return p->kind == SITE_TREE_WRITTEN && p->coverage != NULL &&
+           ((p->claims & SITE_TREE_RESPOND) != 0 ||
+            (p->claims != 0 && (!is_mapped || !site_covers_contains(p, other->path))));
+}
+
+/* Returns true only if some of those requests are surely open. */
+static bool has_open_request(const struct site_tree *t, const struct use *other,
+                             struct path_pattern *requests)
+{
+    struct path_sets_query q = {.v = {requests, other->path->pattern}, .n = 2, .matching = 2};
+    for (size_t i = 0; i < t->n; i++) {
+        const struct site_tree_path *p = t->v[i];
+        if (closes(p, other) && q.n < PATH_SETS_PATTERNS_MAX && may_overlap(p->coverage, requests))
+            q.v[q.n++] = p->coverage;
+    }
+    if (path_sets_is_empty(&q) || q.sample[0] == '\0')
+        return false;
+    struct path_pattern *sample = compile(str_of(q.sample));
+    bool is_open = sample != NULL;
+    for (size_t i = 0; is_open && i < t->n; i++)
+        is_open = !closes(t->v[i], other) || !path_cover_contains(t->v[i]->coverage, sample);
+    path_pattern_unref(sample);
+    return is_open;
+}
+
+static void report_denial(const struct site_tree *t, const struct denial *d,
+                          const struct use *other, const struct path_pattern *mirror)
+{
+    json_t *fix = mirror != NULL ? json_sprintf("add the path %.*s with respond: 404",
+                                                STR_ARG(path_pattern_text(mirror)))
+                                 : json_string("narrow its pattern");
+    report_problem(t->out->r, other->path->block.place,
+                   "reaches what %s closes, in the same %s: %s, or accept this with %s",
+                   d->path->text,
+                   str_eq(json_text_str(other->target), STR("/")) ? "folder" : "upstream",
+                   json_string_value(fix),
+                   other->path == t->v[t->n - 1] ? "/**: {tags: [" RESTRICTIONS_BYPASS_TAG "]}"
+                                                 : "tags: [" RESTRICTIONS_BYPASS_TAG "]");
+    json_decref(fix);
+}
+
+/* Returns true after a problem. A path that leads only to denied ones names them on purpose, as the
+ * rewrite to a front controller does. */
+static bool check_denial(struct site_tree *t, const struct denial *d, struct use *other)
+{
+    if (json_equal(d->use->target, other->target) == 0 || compare_mappings(d->use, other) == 0 ||
+        other->is_fallback || other->path->kind != SITE_TREE_WRITTEN ||
+        !may_overlap(d->image, own_image(other)) || site_guards_is_exempt(t, other->path) ||
+        !site_tree_may_compare(t) || path_sets_contains(d->image, other->image))
+        return false;
+    struct path_sets_query q = {.v = {d->image, other->image}, .n = 2, .matching = 2};
+    subtract(t, other, &q);
+    const bool reaches = !path_sets_is_empty(&q);
+    while (q.n > q.matching)
+        path_pattern_unref(q.v[--q.n]);
+    if (!reaches)
+        return false;
+    struct path_pattern *mirror = mirror_of(d, other);
+    struct path_pattern *requests =
+        mirror != NULL ? path_cover_create(mirror) : requests_for(str_of(q.sample), other);
+    const bool is_open = requests != NULL && has_open_request(t, other, requests);
+    if (is_open)
+        report_denial(t, d, other, mirror);
+    path_pattern_unref(requests);
+    path_pattern_unref(mirror);
+    return is_open;
+}
+
+/* Returns true after a problem. */
+static bool check_denied_path(struct uses *all, const struct site_tree_path *p)
+{
+    const struct site_tree_path *server = server_of(all->tree, p);
+    bool has_failed = false;
+    for (size_t i = 0; i < all->n && !has_failed; i++) {
+        struct denial d = {p, .use = &all->v[i]};
+        if (d.use->path == server && d.use->template.len == 0)
+            d.image = image_of_pattern(d.use, p->coverage);
+        for (size_t k = 0; d.image != NULL && k < all->n && !has_failed; k++)
+            has_failed = check_denial(all->tree, &d, &all->v[k]);
+        path_pattern_unref(d.image);
+    }
+    return has_failed;
+}
+
+/* The source of an imported denial has the same ways around it. */
+static void check_denials(struct uses *all)
+{
+    for (size_t i = 0; i < all->tree->n; i++) {
+        const struct site_tree_path *p = all->tree->v[i];
+        if (p->kind == SITE_TREE_WRITTEN && (p->claims & SITE_TREE_RESPOND) != 0 &&
+            p->coverage != NULL && strcmp(p->text, "/") != 0 &&
+            !site_covers_is_imported(all->tree, p) && check_denied_path(all, p))
+            return;
+    }
+}
+
 void site_rewrites_check(struct site_tree *t, const json_t *urls)
 {
     struct uses all = {.tree = t, .services = urls};
@@ -381,6 +555,7 @@ void site_rewrites_check(struct site_tree *t, const json_t *urls)
         qsort(all.v, all.n, sizeof(*all.v), compare);
         check_uses(&all);
     }
+    check_denials(&all);
     for (size_t i = 0; i < all.n; i++) {
         json_decref(all.v[i].target);
         path_pattern_unref(all.v[i].image);
