@@ -11,7 +11,7 @@ export const SLOTS = [
     ...numbered,
     // A guarded prefix inside an open one. Neither is ever deleted.
     { name: 'site', guarded: false, target: 'service', permanent: true },
-    { name: 'admin', prefix: '/site/admin', guarded: true, target: 'service', permanent: true },
+    { name: 'admin', prefix: '/site/admin', isInner: true, guarded: true, target: 'service', permanent: true },
     { name: 'llm', guarded: true, target: 'llm' },
     { name: 'tools', guarded: true, target: 'mcpTools' },
     { name: 'mcp', guarded: true, target: 'mcpServer' },

@@ -22,6 +22,12 @@ const WHO = '{caller}{clientCert.subject}';
 const fitting = (table, slot, target) => Object.keys(table).filter((name) => table[name].fits === undefined || table[name].fits(slot, target));
 const someOf = (r, names, odds) => names.filter((name) => r.odds(FEATURES[name].rare ? odds / 3 : odds));
 
+// The route around this one may get an access or a guard module at any time, and those cover it.
+function replaceOuterGuards(route) {
+    route.policies.access ??= false;
+    route.tags = [...new Set([...route.tags ?? [], 'accept:access_replaced', 'guard:false'])];
+}
+
 export class World {
     dir = temporaryDirectory();
     files = join(this.dir, 'www');
@@ -221,6 +227,7 @@ export class World {
         const who = features.includes('cache') && slot.target !== 'mcpServer' && r.odds(0.7) ? UNNAMED : WHO;
         if (slot.guarded) resource.policies.headers = { request: { set: { 'x-who': who } }, response: { set: { 'x-guarded': WHO } } };
         for (const feature of features) FEATURES[feature].add(resource, r, this);
+        if (slot.isInner) replaceOuterGuards(resource);
         Object.assign(resource, fields);
         for (const feature of features) resource = await FEATURES[feature].convert?.(resource) ?? resource;
         this.#writing.add(name);

@@ -1,4 +1,4 @@
-// apply --watch, and the warning of an undone reload.
+// apply --watch, and the guards of an undone reload.
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -80,7 +80,7 @@ const chain = (sources, route) => ({
 const guarded = (status, g = GUARD) => chain({ g, m: responding(status) }, { service: '' });
 const IMPORTER = 'import * as m from "./m"; export const requestHandler = () => m.requestHandler();';
 const OTHER = { name: 'other', paths: ['/other'], methods: ['GET'], service: 's' };
-const beside = (path) => ({ routes: [{ ...OTHER, name: 'guard', paths: ['/g/**'], policies: ALLOW }, { ...OTHER, paths: [path] }] });
+const beside = (prefix) => ({ routes: [{ ...OTHER, name: 'guard', paths: ['/g/**'], policies: ALLOW }, { ...OTHER, paths: ['/other/**'], policies: { rewrite: { path: `${prefix}/{*}` } } }] });
 const secret = (data) => ({ secrets: [{ name: 'key', data }] });
 const LATER = { meanwhile: (gateway) => cli(gateway.adminUrl, 'service patch s tags=later') };
 const SHORT = { duration: '10s' };
@@ -101,7 +101,7 @@ describe('apply --watch', { concurrency: 4 }, () => {
         ['needs traffic on what changed', {}, { routes: [OTHER] }, 8, 200, /route default\/other: 0 requests/, { duration: '1s' }],
         ['keeps a new guard', {}, { target: 500, route: { policies: ALLOW } }, 9, 500, /guard of route default\/r\n.*revert \d+/],
         ['reverts a guard on request', {}, { target: 500, route: { policies: ALLOW } }, 7, 200, /reverting, although .*guard of route/, { flags: ['--revert', 'always'] }],
-        ['opens no guard gap', beside('/g/x'), { target: 500, ...beside('/y') }, 9, 500, /would open a guard gap/],
+        ['opens no guard gap', beside('/g'), { target: 500, ...beside('/y') }, 9, 500, /would open a guard gap/],
         ['keeps a redaction', {}, { target: 500, ...chain({ m: REDACTION }) }, 9, 500, /guard of route[^]*--revert always/],
         ['keeps a new guarded route', {}, { target: 500, routes: [{ ...OTHER, rateLimit: 5 }] }, 9, 500, /guard of route default\/other/],
         ['keeps a guard module', {}, { target: 500, modules: module(GUARD.replace('403', '410')), route: { modules: ['m'] } }, 9, 500, /guard of route/],
@@ -122,10 +122,9 @@ describe('apply --watch', { concurrency: 4 }, () => {
 });
 
 test('the plan of a revert says whether it opens a guard gap', () => withGateway({ workers: 1 }, async (gateway) => {
-    const route = (name, path, policies) => ({ name, paths: [path], methods: ['GET'], policies });
-    await apply(gateway, { routes: [route('guard', '/g/**', ALLOW), route('open', '/g/x')] });
+    await apply(gateway, { services: [{ name: 's', urls: ['http://127.0.0.1:1'] }], ...beside('/g') });
     for (const [path, hasGuardGap] of [['/y', true], ['/z', false]]) {
-        const { revision } = (await gateway.admin('POST', '/api/v1/apply', { routes: [route('open', path)] })).json.data;
+        const { revision } = (await gateway.admin('POST', '/api/v1/apply', beside(path))).json.data;
         const { json } = await gateway.admin('POST', '/api/v1/rollback', { undo: revision, dryRun: true });
         assert.deepEqual([json.data.hasGuardGap, /guard gap/.test(json.warnings)], [hasGuardGap, hasGuardGap]);
     }
@@ -142,13 +141,16 @@ test('a watch that cannot work changes nothing', () => withGateway({ workers: 1,
 }));
 
 for (const guard of [{ policies: ALLOW }, { module: './guard.ts' }]) {
-    test(`undoing a reload warns that ${Object.keys(guard)} of a path return without their server settings`, () => withUpstream(upstream, (url) => withGateway({ workers: 1 }, async (gateway) => {
+    test(`undoing a reload restores the ${Object.keys(guard)} of a path for its other spellings too`, () => withUpstream(upstream, (url) => withGateway({ workers: 1 }, async (gateway) => {
         writeFileSync(join(gateway.dir, 'guard.ts'), GUARD);
         for (const paths of [{ '/admin/**': { upstream: `${url}/200`, ...guard } }, {}]) {
             writeFileSync(gateway.file, JSON.stringify({ ...gateway.config, sites: { 'http://app.test': { upstream: `${url}/200`, ...paths } } }));
             await promisify(execFile)(join(BIN, 'dgate'), ['reload', '-c', gateway.file]);
         }
         const [{ revision }] = JSON.parse((await cli(gateway.adminUrl, 'history --limit 1')).stdout);
-        assert.match((await cli(gateway.adminUrl, `revert ${revision}`)).stderr, /warning: .*may bypass.*restore the configuration file/);
+        const status = async () => (await gateway.proxy('/ADMIN/x', { headers: { host: 'app.test' } })).status;
+        assert.equal(await status(), 200);
+        assert.doesNotMatch((await cli(gateway.adminUrl, `revert ${revision}`)).stderr, /warning/);
+        assert.equal(await status(), 400);
     })));
 }

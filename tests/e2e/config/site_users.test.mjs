@@ -325,6 +325,8 @@ test('apply rejects a new guard that a route without the tag would bypass', () =
     await apply(gateway, closed);
     assert.deepEqual([await status(gateway, '/admin/a'), await status(gateway, '/admin/b')], [401, 401]);
 
-    await gateway.put('route', { name: 'later', hosts: [host], paths: ['/admin/c'], policies });
+    const later = { name: 'later', hosts: [host], paths: ['/admin/c'], policies };
+    assert.match((await gateway.admin('PUT', '/api/v1/route', later)).text, /gets 403, because it needs the auth/);
+    await gateway.put('route', { ...later, policies: { ...policies, auth: false } });
     assert.match(await apply(gateway, site({ '/admin/**': { auth: { users: {} } } })), /still serves/, 'a later route blocks no revocation');
 }));
