@@ -71,6 +71,17 @@ static void add_folder(json_t *config, const char *path)
     free(dir);
 }
 
+/* No store is opened, and two checkouts of a file have the same settings. */
+static json_t *to_json(struct config *c)
+{
+    if (c->storage_dir_as_written != NULL) {
+        free(c->storage_dir);
+        c->storage_dir = c->storage_dir_as_written;
+        c->storage_dir_as_written = NULL;
+    }
+    return config_to_json(c);
+}
+
 static json_t *load(const char *path, json_t *variables)
 {
     struct config *c = NULL;
@@ -87,7 +98,7 @@ static json_t *load(const char *path, json_t *variables)
         diag_note("warning: %s", warnings.v[i].text);
     }
     print_problems(&problems, variables);
-    json_t *config = c != NULL ? config_to_json(c) : NULL;
+    json_t *config = c != NULL ? to_json(c) : NULL;
     add_folder(config, path);
     config_destroy(c);
     model_problems_finish(&problems);
