@@ -17,7 +17,7 @@ const ACCESS = { policies: { access: { allow: ['10.0.0.0/8'] } } };
 
 test('the report has lost guards first, their lines, and what was not compared', async (t) => {
     const before = 'sites:\n  http://app.test:\n    /api/**: localhost:1\n    upstream: localhost:3000\n    /z/**:\n      policies: { access: { allow: [10.0.0.0/8] } }\n';
-    const after = `${before.replace('localhost:1', 'http://localhost:1/v2')}    /z/export/**:\n      totalTimeout: 5m\n`;
+    const after = `${before.replace('localhost:1', 'http://localhost:1/v2')}    /z/export/**:\n      totalTimeout: 5m\n      access: false\n`;
     const { status, stdout, stderr } = await planFiles(folder(t), before, after);
     assert.equal(status, 1, stderr);
     assert.match(stdout, /^\+ route default\/app.test_z_export$/m);
@@ -52,7 +52,7 @@ test('each kind of lost guard is reported', async (t) => {
         forward: [auth({ forward: { url: 'http://auth.test/check' } }), { retries: 1 }],
         range: [48, 32].map((bits) => ({ policies: { access: { allow: [`2001:db8::/${bits}`] } } })),
         country: [{ policies: { access: { denyCountries: ['AQ', 'BV'] } } }, { policies: { access: { denyCountries: ['AQ'] } } }],
-        rewrite: [{ retries: 1 }, { stripPath: true }],
+        rewrite: [{ retries: 1 }, { stripPath: true, tags: ['accept:path_bypass'] }],
         hidden: [{ respond: 404 }, { retries: 1 }],
         module: [{ guard: './rare.js' }, { retries: 1 }],
     };
@@ -81,7 +81,7 @@ test('--fail-on guard fails for a change of a guard that no request shows', asyn
         [withCaller('a'), withCaller('b'), /incomplete/],
         [withRole('admin'), withRole('guest'), /incomplete/],
         [behind('192.0.2.0/28'), behind('192.0.2.0/24'), /incomplete/],
-        [rare(ACCESS), rare({ retries: 1 }), /incomplete/],
+        [rare({ ...ACCESS, tags: ['accept:path_bypass'] }), rare({ retries: 1 }), /incomplete/],
         [site({ respond: 410 }), site({}), /a guard is lost/],
     ]) {
         const { status, stdout, stderr } = await planFiles(folder(t), before, after);
