@@ -50,23 +50,24 @@ function withCertificate(certificate) {
 
 describe('a site equals its file', { concurrency: 3 }, () => {
     test('a restore names a reopened path, and a reload or a start closes it', () => withServers(async (servers) => {
-        const node = await servers.start({ sites: OPEN });
+        const staff = { '/staff/**': { compress: true } };
+        const node = await servers.start({ sites: site({ ...staff, '/admin/export': { auth: false } }) });
         await node.put('route', { name: 'own', hosts: ['app.test'], paths: ['/own'], policies: { respond: { status: 204 } } });
-        await call(node, 'PATCH', 'route/app.test', { policies: { access } });
+        await call(node, 'PATCH', 'route/app.test_staff', { policies: { access } });
         const backup = await call(node, 'GET', 'backup');
         assert.doesNotMatch(await restore(node, backup), /differs/);
-        await reload(node, site());
+        await reload(node, site(staff));
         assert.match(await restore(node, backup), /differs from the configuration file: route \S+ serves the path \/admin\/export/);
         assert.match(await doctor(node), /serves the path \/admin\/export/);
         assert.match((await dgate(node.dir, ['check', '-c', node.file])).stderr, /would delete route \S+admin_export/);
         assert.match(await reload(node), /deleted route \S+admin_export/);
-        assert.deepEqual(await statuses(node, '/admin/export', '/own', '/'), [401, 204, 403]);
+        assert.deepEqual(await statuses(node, '/admin/export', '/own', '/staff'), [401, 204, 403]);
         assert.doesNotMatch(await doctor(node), /file_drift/);
 
         await restore(node, asEarlierRelease(backup));
         assert.deepEqual(await statuses(node, '/admin/export'), [200]);
         await node.stop();
-        assert.deepEqual(await statuses(await servers.restart(node), '/admin/export', '/own', '/'), [401, 204, 403]);
+        assert.deepEqual(await statuses(await servers.restart(node), '/admin/export', '/own', '/staff'), [401, 204, 403]);
     }));
 
     test('a new server drops the restored fields and paths of its sites, and keeps other sites', () => withServers(async (servers) => {
