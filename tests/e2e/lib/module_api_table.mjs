@@ -259,7 +259,7 @@ const everywhere = [
     ['ctx.getDocument("tabled", "absent")', null],
     ['ctx.getDocument("absent", "one")', null],
     ['ctx.getDocument("other/open", "o")', { data: 'public' }],
-    ['ctx.getDocument("other/closed", "c")', /is private/],
+    ['ctx.getDocument("other/closed", "c")', /is not public or not found/],
     ['ctx.getDocument("", "x")', /collection must be a non-empty string/],
     ['ctx.getDocument("tabled", 5)', /id must be a non-empty string/],
     ['ctx.documents["tabled:one"]', { v: 1 }],

@@ -296,7 +296,7 @@ test('documents: pages, visibility, errors that name the object', async () => {
     assert.equal((await own('getCollection', 'open', 'other')).name, 'open');
     await assert.rejects(own('getCollection', 'none'), /collection default\/none: not found/);
     for (const [name, ...args] of [['getDocument', 'd1', 'other/shut'], ['getDocuments', { collection: 'shut', namespace: 'other' }], ['getCollection', 'other/shut']])
-        await assert.rejects(own(name, ...args), /collection other\/shut is private/);
+        await assert.rejects(own(name, ...args), /collection other\/shut is not public or not found/);
     assert.equal((await callIn('other', 'state', 'getDocuments', { collection: 'shut' })).length, 3);
     await assert.rejects(own('getDocument', 'd1', 'none'), /collection default\/none: not found/);
     await assert.rejects(own('getDocuments', {}), /collection name is required/);

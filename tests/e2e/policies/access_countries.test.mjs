@@ -50,8 +50,12 @@ test('the country reaches access, upstreams, the cache, modules and the log', ()
     for (const code of ['de', 'UK', 'Germany', 'ZZ'])
         assertError(await gateway.admin('PUT', '/api/v1/route', routeOf({ denyCountries: [code] })), invalid('policies.access.denyCountries[0]', 'invalid_value'));
 
+    // A route's list adds to that of its namespace.
+    await gateway.put('namespace', { name: 'default', policies: { access: { denyCountries: ['FR'] } } });
+    await gateway.put('route', routeOf({ deny: [DE] }));
+    assert.deepEqual(await outcomes(gateway, DE, FR, NO), ['403 address_not_allowed', REJECTED, 'in']);
     await gateway.put('namespace', { name: 'default', policies: { access: { denyCountries: ['AQ'] } } });
-    assert.match((await gateway.admin('PUT', '/api/v1/route', routeOf({ deny: [DE] }))).text, /access.denyCountries AQ does not apply/);
+    await gateway.put('route', routeOf(undefined)); // its guard would cover the routes below
 
     await withUpstream((req, res) => res.writeHead(200, { 'Cache-Control': 'max-age=600' }).end(req.headers['x-country'] ?? 'none'), async (url) => {
         await gateway.put('service', { name: 's', urls: [url] });

@@ -38,10 +38,11 @@ test('a response over 1 MiB fails at once, with a log line', (t) => withGateway(
         [[200, gzipSync(padded(set, 8 * MIB)), { 'Content-Encoding': 'gzip' }], 503],
     ];
     for (const [i, [response, status]] of rows.entries()) {
+        const from = gateway.log.length;
         provider.keys = () => response;
         await addGuardedRoute(gateway, `r${i}`, jwtAt(provider, `/keys/${i}`), upstream);
         assert.equal((await gateway.proxy(`/r${i}`, bearer(provider.token()))).status, status, `row ${i}`);
-        if (status === 503) await gateway.logged(`/keys/${i}: the response is too large`);
+        if (status === 503) await until(`row ${i} is logged`, () => gateway.log.includes(`JWKS of ${provider.url}: the response is too large`, from));
     }
     for (const endpoint of ['discovery', 'code', 'userinfo']) {
         const large = await mockProvider(t);
@@ -72,7 +73,7 @@ test('a token is tried against 8 keys at most, and oversized RSA keys are ignore
     assert.equal(await status('named', [...Array(200).fill(other), JWK], { kid: 'one' }), 200);
     assert.equal(await status('same-kid', [...Array(8).fill({ ...other, kid: 'one' }), JWK], { kid: 'one' }), 401);
     assert.equal(await status('rsa', [rsaKey(1024, number(8)), rsaKey(1025), rsaKey(256, number(9)), JWK], {}), 200);
-    await gateway.logged('/keys/rsa: 2 ignored');
+    await gateway.logged(`JWKS of ${provider.url}: 2 ignored`);
 }));
 
 test("the JWKS cache evicts, and never another namespace's keys", (t) => withGateway({ workers: 1 }, async (gateway) => {

@@ -42,7 +42,7 @@ async function leaveAfter(events, body) {
 
 // The line is written when the call is booked.
 const logOf = (caller) => until('the call is logged', () => {
-    const line = rig.gateway.log.split('\n').find((text) => text.includes(`"caller":"${caller}"`));
+    const line = rig.gateway.log.split('\n').find((text) => text.includes(`"caller":"${caller.name}"`));
     return line && JSON.parse(line);
 });
 
@@ -250,7 +250,7 @@ test('the report splits by model, the access log has model and tokens, and a bac
     await caller.booked(3 * TOKENS);
     const line = Object.entries(await logOf(caller)).filter(([name]) => name.startsWith('custom_')).map(([name, value]) => [name.slice(7), value]);
     assert.deepEqual(Object.fromEntries(line), { model: 'm', target: 'a/m', input_tokens: 100, cached_tokens: 40, output_tokens: 7, cost: 0.000285, usage: 'reported' });
-    const split = async (gateway) => (await usage(gateway, `split=label&by=month&quota=spend&caller=${caller}`)).map((row) => [row.label, row.used]);
+    const split = async (gateway) => (await usage(gateway, `split=label&by=month&quota=spend&caller=${caller.name}`)).map((row) => [row.label, row.used]);
     assert.deepEqual(await split(rig.gateway), [['m', 0.000285], ['other', 0.00057]]);
     assert.match((await rig.gateway.admin('GET', '/api/v1/usage?split=label&format=csv')).text, /^namespace,.*,unit,label\r\n.*,cost,m\r\n/s);
     for (const query of ['split=model', 'split=label&by=period']) assert.equal((await rig.gateway.admin('GET', `/api/v1/usage?${query}`)).status, 400);

@@ -78,7 +78,7 @@ describe('revocation', { concurrency: 3 }, () => {
         await gateway.module('pubsub', SOURCE);
         await gateway.module('outer', 'export const requestHandler = (ctx) => ctx.fetchRoute("/inner");');
         await route('pubsub', ['/events', '/piped', '/socket'], { modules: ['pubsub'] });
-        await route('outer', ['/outer'], { modules: ['outer'], policies: { auth: undefined } });
+        await route('outer', ['/outer'], { modules: ['outer'], policies: { auth: false } });
         await route('llm', ['/v1/**'], { policies: { llm: { models: { m: [{ service: 'up' }] } } } });
         await route('mcp', ['/mcp'], { service: 'up', policies: { mcp: { tools: ['*'] } } });
         const openAll = async (caller, i) => [

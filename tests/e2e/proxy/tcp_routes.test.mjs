@@ -190,7 +190,7 @@ test('access works, and an inherited guard that needs HTTP closes the route', as
     const namespace = 'guarded';
     const port = await addListener(gateway, namespace, { namespaces: [namespace] });
     const setPolicies = (policies) => gateway.admin('PUT', '/api/v1/namespace', { name: namespace, policies });
-    const setRoute = (policies) => gateway.put('route', { name: namespace, namespace, listeners: [namespace], service: 's', policies });
+    const setRoute = (policies, tags) => gateway.put('route', { name: namespace, namespace, listeners: [namespace], service: 's', policies, tags });
     await setPolicies({ cors: { origins: ['*'] }, compress: {}, access: { allow: ['127.0.0.1'] } });
     await gateway.put('service', { name: 's', namespace, urls: [a.url] });
     await setRoute({});
@@ -199,6 +199,8 @@ test('access works, and an inherited guard that needs HTTP closes the route', as
     assert.equal(await greeting(port), null);
     await accessLine(gateway, { namespace, status: 403 });
     await setRoute({ access: { allow: ['127.0.0.1'] } });
+    assert.equal(await greeting(port), null, "it adds to the namespace's list");
+    await setRoute({ access: { allow: ['127.0.0.1'] } }, ['accept:access_replaced']);
     assert.equal(await greeting(port), 'a');
 
     const guards = { auth: { forward: { url: a.url.replace('tcp', 'http') } }, respond: { status: 503 } };
