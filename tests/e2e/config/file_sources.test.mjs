@@ -45,7 +45,8 @@ test('a server with sites and top-level entries', async (t) => {
     const gateway = new Gateway({ workers: 1, proxy: { listener_ports: LISTENER_PORTS, init_resources: { routes: [{ name: 'initial', paths: ['/i'], policies: { respond: {} } }] } } });
     const write = (head) => writeFileSync(gateway.file, head + FILE + Object.entries(gateway.config).map(([key, value]) => `${key}: ${JSON.stringify(value)}\n`).join(''));
     const source = async (path) => (await call(gateway, 'GET', path)).source;
-    const warnings = async (...args) => (await call(gateway, ...args)).warnings;
+    // The routes without hosts lose to the sites, which is a warning of its own.
+    const warnings = async (...args) => ((await call(gateway, ...args)).warnings ?? []).filter((text) => !/^route default\/(own|initial): it gets no requests/.test(text));
     const reload = async () => assert.equal((await dgate(gateway.dir, ['reload', '-c', gateway.file])).status, 0);
     t.after(() => gateway.remove());
     gateway.file = join(gateway.dir, 'dgate.yaml');
@@ -73,9 +74,9 @@ test('a server with sites and top-level entries', async (t) => {
 
     await t.test('does not warn about a write that a reload keeps', async () => {
         for (const path of ['service/a.test', 'route/x', 'route/own', 'module/m', 'domain/a.test'])
-            assert.equal(await warnings('PUT', path, (await call(gateway, 'GET', path)).data), undefined, path);
-        assert.equal(await warnings('PATCH', 'route/own', { tags: ['mine'], policies: { compress: {} } }), undefined);
-        assert.equal(await warnings('PATCH', 'route/initial', { paths: ['/j'] }), undefined);
+            assert.deepEqual(await warnings('PUT', path, (await call(gateway, 'GET', path)).data), [], path);
+        assert.deepEqual(await warnings('PATCH', 'route/own', { tags: ['mine'], policies: { compress: {} } }), []);
+        assert.deepEqual(await warnings('PATCH', 'route/initial', { paths: ['/j'] }), []);
     });
 
     await t.test('warns about each kind of write that a reload undoes', async () => {
