@@ -142,7 +142,7 @@ test('the plan names new credentials, and passes', async () => {
 for (const [name, old, next, lost, oldName = 'old.yaml'] of [
     ['a second host', fileOf(app(ADMIN)), fileOf(app(ADMIN), APP), /! GET b.test\/admin\/x.*\n.*access of \/admin\/\*\* on a.test no longer/],
     ['a move to an open port', fileOf(app(KEYS)), fileOf(undefined, APP, ':8080'), /auth of \/\*\*/],
-    ['a strip into a closed path', fileOf(app({ '/admin/**': CLOSED })), fileOf(app({ '/admin/**': CLOSED, '/en/**': { stripPath: true } })), /respond of/],
+    ['a strip into the closed path of another site', fileOf(app({ '/admin/**': CLOSED })), fileOf(app({ '/admin/**': CLOSED }), { '/en/**': app({ stripPath: true }) }), /respond of/],
     ['a way through middleware', fileOf(app(ADMIN)), fileOf(app(ADMIN), app({ '/admin/**': './pass.js' })), /access of/],
     ['a way through middleware to a folder', fileOf({ folder: './www', ...ADMIN }), fileOf({ folder: './www', ...ADMIN }, { folder: './www', '/admin/**': './pass.js' }), /access of/],
     ['a mirror', fileOf(app(ADMIN), OTHER), fileOf(app(ADMIN), { upstream: OTHER, '/admin/**': { mirror: { targets: [{ service: 'a.test' }] } } }), /access of/],
