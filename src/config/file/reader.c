@@ -634,11 +634,12 @@ static void check_trusted_proxies(struct reader *d)
         (!trusted_proxies_is_no_header(header) || c->proxy.x_forwarded_for_depth > 0))
         report_problem(d->r, "proxy.client_ip_header",
                        "has no effect without proxy.trusted_proxies");
-    if (c->proxy.proxy_protocol == CONFIG_PROXY_PROTOCOL_ON)
+    if (c->proxy.proxy_protocol == CONFIG_PROXY_PROTOCOL_ON) {
         report_problem(d->r, "proxy.proxy_protocol",
                        "would let any peer choose its address: list your load balancers in "
                        "proxy.trusted_proxies, and set proxy.client_ip_header to none unless they "
                        "write X-Forwarded-For");
+    }
 }
 
 static void warn_if_pool_is_no_cap(struct reader *d)

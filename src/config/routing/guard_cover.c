@@ -83,7 +83,7 @@ static struct restrictions_lack lacking(const struct search *s, struct guard_cla
 {
     struct model_route route = *s->own.route;
     char tags[2][32];
-    struct restrictions_lack lack = {0};
+    struct restrictions_lack lack;
     route.tags = (struct model_strings){0};
     claim->own = s->own;
     for (size_t n = 0;; n++) {

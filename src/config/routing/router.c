@@ -215,9 +215,10 @@ void router_add_mark(struct router *r, const struct guarded_paths_mark *mark)
 {
     for (size_t i = 0; has_table_at(mark, i); i++) {
         struct route_table *t = table_of_mark(r, mark, i);
-        if (t != NULL)
+        if (t != NULL) {
             guarded_paths_add(&t->guarded, mark);
-        r->marks += t != NULL;
+            r->marks++;
+        }
     }
     renew_version(r);
 }
@@ -226,7 +227,8 @@ void router_remove_mark(struct router *r, const struct guarded_paths_mark *mark)
 {
     for (size_t i = 0; has_table_at(mark, i); i++) {
         struct route_table *t = table_of_mark(r, mark, i);
-        r->marks -= t != NULL && guarded_paths_remove(&t->guarded, mark->target, mark->pattern);
+        if (t != NULL && guarded_paths_remove(&t->guarded, mark->target, mark->pattern))
+            r->marks--;
     }
     renew_version(r);
 }

@@ -44,7 +44,7 @@ enum {
 static_assert(STORE_READERS_BYTES / 64 > STORE_READERS_MAX,
               "the reader table must fit in its file");
 
-const char *const STORE_TABLE_NAMES[STORE_TABLE_COUNT] = {
+const char *const store_table_names[STORE_TABLE_COUNT] = {
 #define X(name, text) [STORE_##name] = (text),
     STORE_TABLES(X)
 #undef X
@@ -147,10 +147,10 @@ static enum err_code open_tables(struct store *s, MDB_txn *txn, struct err *e)
     const bool is_complete = list.ms_entries >= STORE_TABLE_COUNT;
     const bool write = s->mode == STORE_READ_WRITE && !is_complete;
     for (size_t i = 0; i < STORE_TABLE_COUNT; i++) {
-        int rc = mdb_dbi_open(txn, STORE_TABLE_NAMES[i], write ? MDB_CREATE : 0, &s->tables[i]);
+        int rc = mdb_dbi_open(txn, store_table_names[i], write ? MDB_CREATE : 0, &s->tables[i]);
         if (rc == MDB_NOTFOUND && !is_complete)
             return err_set(e, ERR_NOT_FOUND, "store %s has no table %s", s->dir,
-                           STORE_TABLE_NAMES[i]);
+                           store_table_names[i]);
         if (rc != 0)
             return store_env_fail(s, rc == MDB_NOTFOUND ? MDB_CORRUPTED : rc, "cannot open a table",
                                   e);

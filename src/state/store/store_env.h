@@ -66,7 +66,7 @@ struct store_write {
     struct err error;  /* of the first failed operation */
 };
 
-extern const char *const STORE_TABLE_NAMES[STORE_TABLE_COUNT];
+extern const char *const store_table_names[STORE_TABLE_COUNT];
 
 enum err_code store_env_fail(const struct store *s, int rc, const char *what, struct err *e);
 

@@ -123,7 +123,7 @@ static bool is_found(const struct access *a, int rc)
         return rc == 0;
     char what[64];
     struct err e = {0};
-    (void)snprintf(what, sizeof(what), "cannot read table %s", STORE_TABLE_NAMES[a->table]);
+    (void)snprintf(what, sizeof(what), "cannot read table %s", store_table_names[a->table]);
     /* LMDB rejects a transaction in which it has met damage. */
     if (store_env_is_damage(rc) || rc == MDB_BAD_TXN)
         (void)store_env_note_damage(store_of(a), what, &e);
@@ -144,7 +144,7 @@ static bool open_cursor(struct access *a)
                                       .txn = a->read != NULL ? a->read->txn : a->write->txn,
                                       .is_write = a->read == NULL};
     return !has_failed(a) && is_found(a, store_cursor_open(&a->cursor, s->tables[a->table],
-                                                           STORE_TABLE_NAMES[a->table]));
+                                                           store_table_names[a->table]));
 }
 
 /* Replaces a ciphertext with its plaintext, which r owns. */
@@ -359,9 +359,9 @@ size_t store_count(struct store_read *r, enum store_table t, struct str prefix)
     return n;
 }
 
-static struct store_usage usage_of(struct access *a)
+static struct store_usage usage_of(const struct store *s, struct access *a)
 {
-    struct store_usage usage = {.max = store_of(a)->map_bytes};
+    struct store_usage usage = {.max = s->map_bytes};
     for (a->table = 0; a->table < STORE_TABLE_COUNT; a->table++) {
         const MDB_stat t = stat_of(a);
         usage.tables[a->table] =
@@ -373,12 +373,12 @@ static struct store_usage usage_of(struct access *a)
 
 struct store_usage store_usage(struct store_read *r)
 {
-    return usage_of(&(struct access){.read = r});
+    return usage_of(r->store, &(struct access){.read = r});
 }
 
 struct store_usage store_write_usage(struct store_write *w)
 {
-    return usage_of(&(struct access){.write = w});
+    return usage_of(w->store, &(struct access){.write = w});
 }
 
 enum err_code store_verify(struct store *s, struct err *e)

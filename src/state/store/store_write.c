@@ -159,7 +159,7 @@ enum err_code store_delete(struct store_write *w, enum store_table t, struct str
         rc = write_record(w, t, key, NULL);
     if (rc == MDB_NOTFOUND)
         return err_set(e, ERR_NOT_FOUND, "store %s: no such key in table %s", w->store->dir,
-                       STORE_TABLE_NAMES[t]);
+                       store_table_names[t]);
     return rc == 0 ? ERR_OK : fail_write(w, rc, "cannot delete", e);
 }
 

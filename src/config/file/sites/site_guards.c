@@ -118,7 +118,7 @@ static void check_pattern(const struct site_tree *t, const struct site_tree_path
     if (str_contains(text, STR("${"))) {
         report_problem(t->out->r, place, "a path has no variables: write its text");
     } else if (str_contains(text, STR(" /")) ||
-               (text.p[0] == '/' &&
+               (str_starts(text, STR("/")) &&
                 (str_contains(literal, STR(",/")) || str_contains(literal, STR("|"))))) {
         report_problem(t->out->r, place,
                        "is one pattern, not several: write each as its own key, such as /admin/**");

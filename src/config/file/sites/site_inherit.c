@@ -88,11 +88,13 @@ static void add_modules(const struct site_inherit_route *r, const struct site_bl
                         const char *field, json_t *list)
 {
     const size_t inherited = json_array_size(list);
-    if (s != NULL && !json_is_array(s->value) && !json_is_false(s->value)) {
+    if (s == NULL)
+        return;
+    if (!json_is_array(s->value) && !json_is_false(s->value)) {
         report_value(r->entry->out->r, s->place, "expected a list of module names, got %s",
                      scalar_type_name(s->value));
     }
-    json_each (entry, s != NULL ? s->value : NULL) {
+    json_each (entry, s->value) {
         size_t at = site_inherit_find_module(list, entry);
         at = at < inherited || str_eq(s->name, STR("guard")) ? at : json_array_size(list);
         site_output_origin(r->entry, s->place, "%s[%zu]", field, at);

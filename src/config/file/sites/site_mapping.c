@@ -234,6 +234,8 @@ bool site_mapping_build(struct site_tree_path *p, size_t longer_than)
         return true;
     q.needs_regex = true;
     q.captures = true;
+    if (try_pattern(p, &q))
+        return true;
     /* A pattern that has become an expression may need groups for further settings. */
-    return try_pattern(p, &q) || try_pattern(p, &q);
+    return try_pattern(p, &q);
 }

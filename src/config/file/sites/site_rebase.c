@@ -127,13 +127,14 @@ static void read_wildcard(struct values *v, enum path_pattern_kind kind, struct 
     const bool is_at_segment = !str_ends(head, STR("/")) && (rest.len == 0 || rest.p[0] == '/');
     const struct str kept =
         is_subtree || is_at_segment ? STR("") : str_skip(head, str_after_last(head, '/') - 1);
-    if (!is_subtree && is_at_segment && rest.len == 0 && tail->kind == PATH_PATTERN_REST)
+    if (!is_subtree && is_at_segment && rest.len == 0 && tail->kind == PATH_PATTERN_REST) {
         v->stripped =
             concat(str_of(tail->start), STR(""), tail->start[0] != '\0' ? tail->whole : "");
-    else if (is_exact)
+    } else if (is_exact) {
         v->stripped = concat(kept, rest, tail->whole);
-    else
+    } else {
         v->start = concat(kept, rest, "");
+    }
 }
 
 static bool match_shape(struct values *v, struct str text, const struct tail *tail)

@@ -92,13 +92,14 @@ static json_t *fill(void *user, const struct hidden_walk_string *s)
     if (!is_placeholder(s))
         return NULL;
     json_t *value = hidden_walk_at(f->stored, str_of(s->path));
-    if (!json_is_string(value))
+    if (!json_is_string(value)) {
         reject(f, s->path, "no value is stored here");
-    else if (s->is_element && has_shrunk(f, str_of(s->path)))
+    } else if (s->is_element && has_shrunk(f, str_of(s->path))) {
         reject(f, s->path,
                "the list is shorter than the stored one, so it is unclear what to keep");
-    else if (f->sent == NULL && s->is_sent)
+    } else if (f->sent == NULL && s->is_sent) {
         f->sent = mem_strdup(s->path);
+    }
     return json_incref(value);
 }
 

@@ -323,8 +323,8 @@ static json_t *shown_policies(const struct model_resource *r)
 json_t *route_chain_describe(const struct admin_request *rq, struct store_read *read,
                              const struct model_resource *route)
 {
-    struct chain c = {
-        rq, read, route, &route->route, NULL, NULL, json_array(), .modules = &route->route.modules};
+    struct chain c = {rq,   read, route,        &route->route,
+                      NULL, NULL, json_array(), .modules = &route->route.modules};
     struct model_resource *ns = load(&c, MODEL_NAMESPACE, STR(""), str_of(c.route->ns));
     struct policy *p =
         policy_create(rq->admin->options.policies, ns != NULL ? &ns->namespace : NULL, c.route);

@@ -27,10 +27,11 @@ json_t *admin_encryption_describe(const struct admin_node_env *env, const json_t
         json_push(ids, json_string(keys->v[i].id.text));
     if (strcmp(active.text, env->wanted_key) != 0 &&
         store_encryption_check_space(admin_options_node_state(env), &problem) == ERR_OK &&
-        !env->are_keys_settled(env->user))
+        !env->are_keys_settled(env->user)) {
         (void)err_set(&problem, ERR_UNAVAILABLE,
                       "processes from before the reload still run, until their requests end or "
                       "limits.drain_timeout_ms has passed");
+    }
     return json_pack("{s:o, s:o, s:o, s:s*}", "keyId", id_or_null(active.text), "wantedKeyId",
                      id_or_null(env->wanted_key), "keyIds", ids, "problem",
                      problem.code != ERR_OK ? problem.msg : NULL);

@@ -82,11 +82,12 @@ static void restore_value(struct rollback *b, const struct model_ref *ref, struc
         history_is_damaged(read, key, b->to)
             ? NULL
             : model_decode_stored(ref->kind, store_value_json(value), &e);
-    if (former != NULL)
+    if (former != NULL) {
         change_owners_restore(b->owners, key, change_kept_merge(&b->kept, key, former, label),
                               label);
-    else
+    } else {
         model_problems_add(b->problems, label, "cannot read its earlier version: %s", e.msg);
+    }
 }
 
 static bool restore(void *user, struct str key)

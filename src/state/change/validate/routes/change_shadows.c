@@ -3,9 +3,11 @@
  * guards: a warning must not make changes conflict. */
 #include "state/change/validate/routes/change_shadows.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "config/routing/route_shadow.h"
+#include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
 #include "state/change/gaps/gap_terms.h"
 #include "state/change/stored_resource.h"
@@ -57,7 +59,7 @@ static const struct model_route *stored_route(struct check *c, struct str key)
 static void compare(struct check *c, const char *host)
 {
     struct model_route placed = *c->route;
-    char *name = (char *)(uintptr_t)host;
+    char *name = host != NULL ? mem_strdup(host) : NULL;
     if (host != NULL)
         placed.match.hosts = (struct model_strings){.v = &name, .n = 1};
     c->near.n = 0;
@@ -75,6 +77,7 @@ static void compare(struct check *c, const char *host)
         all.route_count > 1 ? route_shadow_find(&all, all.routes, hosts, &c->samples) : NULL;
     c->may_win = c->winner == NULL || ++c->reads > READS_MAX;
     json_decref(hosts);
+    free(name);
     route_samples_finish(&all);
 }
 
