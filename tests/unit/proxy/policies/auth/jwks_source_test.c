@@ -45,7 +45,9 @@ static void test_text(void **state)
     assert_str(s.issuer, "");
     assert_str(s.jwks_uri, "https://id/keys");
     assert_str(s.ca_pem, "a\nb\n");
-    assert_str(jwks_source_name(str_of(text)), "https://id/keys");
+    assert_str(jwks_source_name(str_of(text)), "https://id");
+    assert_str(jwks_source_name(STR("issuer https://id/realm?key=a")), "issuer https://id/realm");
+    assert_str(jwks_source_shown_url(STR("https://ada:pw@id/token?key=a")), "id");
     free(text);
     free(plain);
     json_decref(section);
