@@ -21,14 +21,17 @@ bool header_names_equivalent(struct str a, struct str b)
 
 void header_names_remove(struct http_headers *headers, struct str name)
 {
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < headers->n; i++) {
-        const struct http_header *f = &headers->v[i];
-        if (f->name.len == name.len && header_names_equivalent(f->name, name))
-            continue;
-        if (count != i)
-            headers->v[count] = *f;
-        count++;
+    struct http_header *f = headers->v;
+    if (headers->n == 0)
+        return;
+    const struct http_header *end = f + headers->n;
+    /* Most lists have no such header, and this loop only compares lengths. */
+    while (f < end && (f->name.len != name.len || !header_names_equivalent(f->name, name)))
+        f++;
+    struct http_header *to = f;
+    for (; f < end; f++) {
+        if (!header_names_equivalent(f->name, name))
+            *to++ = *f;
     }
-    headers->n = count;
+    headers->n = (uint32_t)(to - headers->v);
 }

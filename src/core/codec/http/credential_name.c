@@ -62,24 +62,33 @@ static bool is_public(struct str name)
            str_eq_nocase(name, STR("www-authenticate"));
 }
 
-/* The access log calls this for each letter of a parameter's name, so the first letter decides
- * most calls. */
-static bool starts_with_hidden_part(struct str rest)
+enum { PART_MIN = 3 };
+
+/* The first PART_MIN letters as one number, in lower case. */
+static inline uint32_t start_of(const char *p)
 {
-    const char first = str_lower(rest.p[0]);
+    return (uint32_t)((uint8_t)p[0] | (uint8_t)p[1] << 8 | (uint8_t)p[2] << 16) | 0x202020U;
+}
+
+/* The access log calls this for each letter of a parameter's name. Unrolled, the loop compares one
+ * number with constants. */
+static inline bool starts_with_hidden_part(struct str rest)
+{
+    const uint32_t start = start_of(rest.p);
+#pragma GCC unroll 16
     for (size_t i = 0; i < ARRAY_LEN(hidden_parts); i++) {
-        if (hidden_parts[i].p[0] == first && str_starts_nocase(rest, hidden_parts[i])) {
+        if (start_of(hidden_parts[i].p) == start && str_starts_nocase(rest, hidden_parts[i])) {
             return !str_starts_nocase(rest, STR("keyword")) &&
                    (!str_starts_nocase(rest, STR("author")) ||
                     str_starts_nocase(rest, STR("authori")));
         }
     }
-    return first == 's' && str_eq_nocase(rest, STR("sig"));
+    return start == start_of("sig") && str_eq_nocase(rest, STR("sig"));
 }
 
 bool credential_name_is_hidden(struct str name)
 {
-    for (size_t at = 0; at < name.len; at++) {
+    for (size_t at = 0; at + PART_MIN <= name.len; at++) {
         if (starts_with_hidden_part(str_skip(name, at)))
             return !is_public(name);
     }

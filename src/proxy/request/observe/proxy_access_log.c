@@ -88,23 +88,28 @@ static bool is_secret_parameter(const struct proxy_request *r, const struct url_
 }
 
 /* OAuth's authorization code comes with "state". Another "code" is rarely a secret. */
-static bool is_authorization_code(const struct url_param *param, bool has_state)
+static bool is_authorization_code(const struct url_param *param, struct str query, int *has_state)
 {
-    return has_state && param->value.len > 0 && str_eq(param->name, STR("code"));
+    if (param->value.len == 0 || !str_eq(param->name, STR("code")))
+        return false;
+    if (*has_state < 0) /* once, however often "code" is repeated */
+        *has_state = str_starts(query, STR("state=")) || str_contains(query, STR("&state="));
+    return *has_state != 0;
 }
 
 /* Allocates only if a parameter is masked. */
 static struct str mask_parameters(const struct proxy_request *r, struct str url, size_t mark)
 {
     struct str query = str_skip(url, mark + 1);
-    const bool has_state = str_starts(query, STR("state=")) || str_contains(query, STR("&state="));
+    int has_state = -1;
     struct url_param param;
     struct buf masked;
     size_t copied = 0;
     bool ok = true;
     buf_init(&masked, 2 * url.len);
     while (ok && url_next_param(&query, &param)) {
-        if (!is_secret_parameter(r, &param) && !is_authorization_code(&param, has_state))
+        if (!is_secret_parameter(r, &param) &&
+            !is_authorization_code(&param, str_skip(url, mark + 1), &has_state))
             continue;
         const size_t value = (size_t)(param.value.p - url.p);
         ok = buf_add(&masked, str_slice(url, copied, value)) && buf_add(&masked, STR("***"));
