@@ -342,7 +342,10 @@ static void rejects_fake_response_objects(void **state)
             fixture_begin(f);
             fixture_call(f, functions[i]);
             assert_int_equal(f->status, SCRIPT_THREW);
-            assert_memory_equal(f->text, "the returned value inherits from Response.prototype", 51);
+            const char *reason = strstr(returned[k], "() => 0") != NULL
+                                     ? "the handler returned a function"
+                                     : "the returned value inherits from Response.prototype";
+            assert_memory_equal(f->text, reason, strlen(reason));
         }
     }
     fixture_module(f, "export const requestModifier = (ctx: any): any => ({ status: 403 });");

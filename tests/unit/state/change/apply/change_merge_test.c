@@ -10,8 +10,11 @@ static void test_a_field_states_only_itself_and_its_other_forms(void **state)
     for (size_t i = 0; i < table.n; i++) {
         json_t *entry = json_pack("{s:i}", table.v[i].name, 1);
         const change_merge_mask stated = change_merge_stated(MODEL_SERVICE, entry);
-        for (size_t k = 0; k < table.n; k++)
-            assert_int_equal((stated >> k & 1) != 0, table.v[k].offset == table.v[i].offset);
+        const bool is_input = table.v[i].output != FIELDS_INTERNAL;
+        for (size_t k = 0; k < table.n; k++) {
+            assert_int_equal((stated >> k & 1) != 0,
+                             is_input && table.v[k].offset == table.v[i].offset);
+        }
         json_decref(entry);
     }
 }
