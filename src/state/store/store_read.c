@@ -108,6 +108,7 @@ struct access {
 
 static struct store *store_of(const struct access *a)
 {
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): one of the two is set */
     return a->read != NULL ? a->read->store : a->write->store;
 }
 

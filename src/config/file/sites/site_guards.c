@@ -122,7 +122,7 @@ static void check_pattern(const struct site_tree *t, const struct site_tree_path
                 (str_contains(literal, STR(",/")) || str_contains(literal, STR("|"))))) {
         report_problem(t->out->r, place,
                        "is one pattern, not several: write each as its own key, such as /admin/**");
-    } else if ((p->claims & SITE_TREE_GUARDS) != 0 && text.p[0] == '/' &&
+    } else if ((p->claims & SITE_TREE_GUARDS) != 0 && str_starts(text, STR("/")) &&
                str_ends(text, STR("/.*"))) {
         report_warning(t->out->r, place,
                        "guards only the names that begin with a dot: write %.*s**",
