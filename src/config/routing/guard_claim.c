@@ -73,8 +73,17 @@ static bool is_translated(const struct model_route *route)
     return tag_after(&route->tags, RESTRICTIONS_SOURCE_TAG) != NULL;
 }
 
+static bool is_from_labels(const struct model_route *route)
+{
+    const char *provider = provider_of(&route->tags);
+    return provider != NULL && strcmp(provider, "docker") == 0;
+}
+
 bool guard_claim_tells_slash_apart(const struct model_route *own, const struct model_route *guarded)
 {
+    /* As in Traefik, /v2 is not /v2/. Only a guard keeps both. */
+    if (is_from_labels(own) && is_from_labels(guarded) && !restrictions_guard_spellings(guarded))
+        return true;
     return is_translated(own) && is_left_to_source(own, &guarded->tags) &&
            restrictions_accepts(&guarded->tags, "guard_spelling");
 }
