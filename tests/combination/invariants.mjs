@@ -27,8 +27,8 @@ const lenientPath = (url) => posix.normalize(url.split('?')[0].replace(/%2f/gi, 
 
 export function checkUpstreamRequest(upstream, { url, headers }) {
     const broken = (invariant) => fault(invariant, { upstream, url, headers });
-    // The targets of llm are not told the route. Only its clients ask for completions.
-    const route = headers['x-dgate-route'] ?? (upstream === 'provider' || url.includes('/completions') ? 'llm' : undefined);
+    // The targets of llm are not told the route.
+    const route = headers['x-dgate-route'] ?? (upstream === 'provider' ? 'llm' : undefined);
     const who = callerIn(headers['x-who']);
     if (slotNamed(route)?.guarded) {
         if ((!who && headers['x-who'] !== UNNAMED) || headers['x-id']?.endsWith('.none')) broken('a request without a credential reaches the upstream');

@@ -93,7 +93,11 @@ async function assertTold(gateway, what) {
         return /is damaged[^]*Restore\s+a\s+backup/.test(result.stdout + result.stderr) && result;
     }, TIMEOUT_MS, 2000);
     assert.equal(doctor.status, 1);
-    const ready = await dgate(gateway.dir, ['-c', gateway.file, '--ready'], { program: SERVER });
+    // It learns of the damage at the scrub's next step.
+    const ready = await until(`${what}: --ready fails`, async () => {
+        const result = await dgate(gateway.dir, ['-c', gateway.file, '--ready'], { program: SERVER });
+        return result.status !== 0 && result;
+    }, TIMEOUT_MS, 500);
     assert.deepEqual([ready.status, DAMAGED.test(ready.stderr)], [1, true], what);
     assert.equal(gateway.log.match(/control store: .* is damaged/g).length, 1, `${what}: the control process logs it once`);
 }
