@@ -96,9 +96,9 @@ async function assertTold(gateway, what) {
     // It learns of the damage at the scrub's next step.
     const ready = await until(`${what}: --ready fails`, async () => {
         const result = await dgate(gateway.dir, ['-c', gateway.file, '--ready'], { program: SERVER });
-        return result.status !== 0 && result;
+        return DAMAGED.test(result.stderr) && result;
     }, TIMEOUT_MS, 500);
-    assert.deepEqual([ready.status, DAMAGED.test(ready.stderr)], [1, true], what);
+    assert.equal(ready.status, 1, what);
     assert.equal(gateway.log.match(/control store: .* is damaged/g).length, 1, `${what}: the control process logs it once`);
 }
 
