@@ -17,7 +17,7 @@ struct guard_clearance_proof {
     bool is_valid;       /* no mark in that folder or above it matters */
 };
 
-/* What is known about one route. Discard it when the route's settings change. */
+/* The cached proofs of one route. Discard them when the route's settings change. */
 struct guard_clearance {
     struct guard_cover_memo memo;
     uint32_t count;

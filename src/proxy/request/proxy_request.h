@@ -374,7 +374,7 @@ struct proxy_request {
     struct str id;
     char generated_id[REQUEST_ID_SIZE];
     struct str client; /* read it with client_ip_address() */
-    /* Whom the client, an unlisted proxy, claims to speak for; in the arena. Usually NULL. */
+    /* Client addresses that an unlisted proxy forwards; in the arena. Usually NULL. */
     const struct trusted_proxies_claims *claims;
     struct str forwarded_host; /* from a trusted proxy; read it with client_ip_host() */
     bool client_secure;

@@ -21,7 +21,7 @@ async function api(method, path, body) {
 }
 const button = (name) => page.getByRole('button', { name, exact: true });
 const see = (text) => page.getByText(text).first().waitFor();
-// Passes an empty page, so that the form starts anew.
+// Passes an empty page, so that the form is reset.
 const go = (address) => page.evaluate(async (hashes) => {
     for (const hash of hashes) {
         globalThis.location.hash = hash;

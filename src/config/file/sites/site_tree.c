@@ -150,7 +150,7 @@ static int by_prefix(const void *left, const void *right)
     return order != 0 ? order : strcmp(a->name, b->name);
 }
 
-/* What a path says itself counts more than a guard that is extended to it. */
+/* A path's own settings take precedence over a guard that covers it. */
 static int widest_first(const void *left, const void *right)
 {
     const struct site_tree_path *a = *(struct site_tree_path *const *)left;

@@ -11,7 +11,7 @@
 
 enum { CHANGE_APPLY_PLAN_SIZE = 17 };
 
-/* What a rollback does with a secret value that has been replaced since. */
+/* Rollback policy for a secret value that has been replaced since. */
 enum change_apply_secrets {
     CHANGE_APPLY_SECRETS_RESTORE,
     CHANGE_APPLY_SECRETS_KEEP,

@@ -10,7 +10,7 @@
 #include "state/commit/engine.h"
 #include "state/store/store.h"
 
-/* What the proposal of a lock needs. A zeroed struct is empty. */
+/* The fencing part of a lock's proposal. A zeroed struct is empty. */
 struct fencing_token {
     int64_t offset;
     struct buf key;
