@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "core/codec/json/json.h"
+#include "core/codec/json/json_index.h"
 #include "core/codec/json/json_members.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -86,7 +87,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         check_valid(text, whole, &out);
     else if (result == JSON_MEMBERS_OK)
         assert(may_differ(text, &error));
-    else if (result == JSON_MEMBERS_INVALID && size < JSON_MEMBERS_DEPTH_MAX)
+    else if (result == JSON_MEMBERS_INVALID && size < JSON_INDEX_SKIP_DEPTH_MAX)
         assert(!json_is_object(whole) || memchr(data, 0, size) != NULL);
     buf_finish(&out);
     json_decref(whole);

@@ -1,7 +1,7 @@
 #include "core/codec/json/json_members.h"
 
 #include "core/base/utf8.h"
-#include "core/codec/hex.h"
+#include "core/codec/json/json_index.h"
 #include "core/codec/json/json_scan.h"
 
 struct member {
@@ -45,130 +45,32 @@ static char skip_space(struct cursor *c)
     return next;
 }
 
-static bool take_adjacent(struct cursor *c, char expected)
+static bool take(struct cursor *c, char expected)
 {
-    const bool matches = current(c) == expected;
+    const bool matches = skip_space(c) == expected;
     c->at += matches ? 1 : 0;
     return matches;
 }
 
-static bool take(struct cursor *c, char expected)
+static bool take_value(struct cursor *c)
 {
     (void)skip_space(c);
-    return take_adjacent(c, expected);
-}
-
-/* Skips blocks in which every quote follows exactly one backslash. Prompts have many of those. The
- * two bytes before at must exist. */
-static size_t skip_escaped_quotes(struct str s, size_t at)
-{
-    typedef signed char block __attribute__((vector_size(16)));
-    for (; s.len - at >= sizeof(block); at += sizeof(block)) {
-        block bytes;
-        block previous;
-        block earlier;
-        uint64_t halves[2];
-        memcpy(&bytes, s.p + at, sizeof(block));
-        memcpy(&previous, s.p + at - 1, sizeof(block));
-        memcpy(&earlier, s.p + at - 2, sizeof(block));
-        const block may_end = (block)((bytes == '"') & ((previous != '\\') | (earlier == '\\')));
-        memcpy(halves, &may_end, sizeof(halves));
-        if ((halves[0] | halves[1]) != 0)
-            break;
-    }
-    return at;
+    const size_t end = json_index_skip(c->text, c->at);
+    if (end > 0)
+        c->at = end;
+    return end > 0;
 }
 
 /* Sets *ret to the text between the quotes. */
 static bool take_string(struct cursor *c, struct str *ret)
 {
-    if (!take(c, '"'))
+    if (skip_space(c) != '"')
         return false;
-    const struct str s = c->text;
-    for (size_t end = str_index(s, '"', c->at); end < s.len;
-         end = str_index(s, '"', skip_escaped_quotes(s, end + 1))) {
-        size_t backslashes = 0;
-        while (s.p[end - 1 - backslashes] == '\\')
-            backslashes++;
-        if (backslashes % 2 == 0) {
-            *ret = str_slice(s, c->at, end);
-            c->at = end + 1;
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool take_digits(struct cursor *c)
-{
-    const size_t start = c->at;
-    while (current(c) >= '0' && current(c) <= '9')
-        c->at++;
-    return c->at > start;
-}
-
-static bool take_number(struct cursor *c)
-{
-    (void)take_adjacent(c, '-');
-    if ((!take_adjacent(c, '0') && !take_digits(c)) || (take_adjacent(c, '.') && !take_digits(c)))
+    const size_t start = c->at + 1;
+    if (!take_value(c))
         return false;
-    if (!take_adjacent(c, 'e') && !take_adjacent(c, 'E'))
-        return true;
-    if (!take_adjacent(c, '+'))
-        (void)take_adjacent(c, '-');
-    return take_digits(c);
-}
-
-static bool take_word(struct cursor *c, struct str word)
-{
-    const bool matches = str_starts(str_skip(c->text, c->at), word);
-    c->at += matches ? word.len : 0;
-    return matches;
-}
-
-static bool take_scalar(struct cursor *c)
-{
-    struct str text;
-    switch (current(c)) {
-    case '"':
-        return take_string(c, &text);
-    case 't':
-        return take_word(c, STR("true"));
-    case 'f':
-        return take_word(c, STR("false"));
-    case 'n':
-        return take_word(c, STR("null"));
-    default:
-        return take_number(c);
-    }
-}
-
-static bool take_value(struct cursor *c)
-{
-    char closers[JSON_MEMBERS_DEPTH_MAX];
-    size_t depth = 0;
-    struct str name;
-    for (;;) {
-        const char first = skip_space(c);
-        bool is_complete = true;
-        if (first == '{' || first == '[') {
-            if (depth == JSON_MEMBERS_DEPTH_MAX)
-                return false;
-            c->at++;
-            closers[depth] = first == '{' ? '}' : ']';
-            is_complete = take(c, closers[depth]);
-            depth += is_complete ? 0 : 1;
-        } else if (!take_scalar(c)) {
-            return false;
-        }
-        while (is_complete && depth > 0 && take(c, closers[depth - 1]))
-            depth--;
-        if (depth == 0)
-            return true;
-        if ((is_complete && !take(c, ',')) ||
-            (closers[depth - 1] == '}' && !(take_string(c, &name) && take(c, ':'))))
-            return false;
-    }
+    *ret = str_slice(c->text, start, c->at - 1);
+    return true;
 }
 
 /* Stops before the value. Returns false at the end of the object, and at an error. */
@@ -205,40 +107,13 @@ static bool next_member(struct cursor *c, struct member *ret)
 
 /* --- names --- */
 
-/* Consumes "\uXXXX". */
-static uint32_t take_code_unit(struct str *rest)
-{
-    char bytes[2];
-    if (rest->len < 6 || !str_starts(*rest, STR("\\u")) ||
-        !hex_decode(bytes, str_slice(*rest, 2, 6)))
-        return UTF8_INVALID;
-    *rest = str_skip(*rest, 6);
-    return (uint32_t)(uint8_t)bytes[0] << 8 | (uint8_t)bytes[1];
-}
-
 /* Consumes a character of a name that is not empty. Parsers disagree about lone surrogates and NUL,
  * so those are invalid too. */
 static uint32_t take_character(struct str *rest)
 {
-    static const char values[] = "\"\\/\b\f\n\r\t";
-    const struct str escapes = STR("\"\\/bfnrt");
-    size_t len = 0;
-    if (rest->p[0] != '\\') {
-        const uint32_t c = utf8_decode(*rest, &len);
-        *rest = str_skip(*rest, len);
-        return c >= ' ' ? c : UTF8_INVALID;
-    }
-    const size_t at = rest->len > 1 ? str_index(escapes, rest->p[1], 0) : escapes.len;
-    if (at < escapes.len) {
-        *rest = str_skip(*rest, 2);
-        return (uint32_t)values[at];
-    }
-    const uint32_t high = take_code_unit(rest);
-    if (high < 0xD800 || high > 0xDFFF)
-        return high != 0 ? high : UTF8_INVALID;
-    const uint32_t low = high < 0xDC00 ? take_code_unit(rest) : 0;
-    return low >= 0xDC00 && low <= 0xDFFF ? 0x10000 + ((high - 0xD800) << 10) + (low - 0xDC00)
-                                          : UTF8_INVALID;
+    const bool is_control = (unsigned char)rest->p[0] < ' ';
+    const uint32_t c = json_index_take_character(rest);
+    return is_control || c == 0 || (c >= 0xD800 && c <= 0xDFFF) ? UTF8_INVALID : c;
 }
 
 /* Two characters outside ASCII fold to letters of it: the long s and the Kelvin sign. */

@@ -9,9 +9,8 @@
 #include "core/base/buf.h"
 
 enum {
-    JSON_MEMBERS_MAX = 512,       /* members of the object */
-    JSON_MEMBERS_NAMES_MAX = 64,  /* names that one call reads or changes */
-    JSON_MEMBERS_DEPTH_MAX = 512, /* nesting of a value */
+    JSON_MEMBERS_MAX = 512,      /* members of the object */
+    JSON_MEMBERS_NAMES_MAX = 64, /* names that one call reads or changes */
 };
 
 enum json_members_result {

@@ -1,3 +1,4 @@
+#include "core/codec/json/json_index.h"
 #include "core/codec/json/json_members.h"
 #include "testing.h"
 
@@ -86,7 +87,7 @@ static void test_limits(void **state)
         assert_int_equal(pick_and_clear(&text, 2),
                          excess ? JSON_MEMBERS_TOO_MANY : JSON_MEMBERS_OK);
 
-        const int depth = JSON_MEMBERS_DEPTH_MAX + excess;
+        const int depth = JSON_INDEX_SKIP_DEPTH_MAX + excess;
         assert_true(buf_addf(&text, "{\"a\":"));
         for (int i = 0; i < 2 * depth; i++)
             assert_true(buf_addf(&text, "%c", i < depth ? '[' : ']'));
