@@ -3,6 +3,7 @@
 import ts from "typescript";
 
 import { Bindings, type Subject } from "./bindings";
+import { READERS as READER_NAMES } from "./body_wait";
 import { bundledFile, isBundle } from "./bundled";
 import { escapes } from "./escapes";
 import { declaredNames } from "./modules";
@@ -30,7 +31,10 @@ export interface Facts {
 export type Api = "auto" | "dgate1" | "dgate2";
 
 const LARGE_BUNDLE = 512 * 1024;
-const READERS = new Set(["readBody", "readJson", "readWriteBody"]);
+const READERS = new Set(READER_NAMES);
+const READER_USE = new RegExp(`(?:\\.(request|upstream)\\(\\)\\??\\.)?\\b(?:${READER_NAMES.join("|")})\\b`, "g");
+// The other methods that need a buffered request. Two of the names are common, so they count only as calls.
+const REQUEST_METHODS = /\b(?:patchJson|base64Members)\b|\.members\((?!\))|\.retry\(\)/;
 const DGATE1_CALLS = new Set(["request", "response", "upstream", "route", "service", "namespace"]);
 const NO_SLEEP = 'sleep() would block the worker: write "await sleep(...)"';
 
@@ -103,15 +107,18 @@ class Analysis {
         return (this.#knownBindings ??= new Bindings(this.file));
     }
 
-    // A large bundle always has code that may read a body, so only its imports are of interest.
-    #visitImports(): void {
+    // A large bundle is too slow to walk, so its text is searched for the readers.
+    #search(): void {
         for (const s of this.file.statements) if (ts.isImportDeclaration(s) || ts.isExportDeclaration(s)) this.#visit(s);
-        this.#reads("unknown");
+        const { text } = this.file;
+        for (const [, of] of text.matchAll(READER_USE)) this.#reads(of === undefined ? "unknown" : of === "request" ? of : "response");
+        if (REQUEST_METHODS.test(text)) this.#reads("request");
+        if (/\bbody\b/.test(text)) this.#readsBodyProperty.push("unknown");
     }
 
     run(): Facts {
         for (const s of this.file.statements) this.#topLevel(s);
-        if (this.#isBundle && this.file.text.length > LARGE_BUNDLE) this.#visitImports();
+        if (this.#isBundle && this.file.text.length > LARGE_BUNDLE) this.#search();
         else this.#visit(this.file);
         for (const callee of this.#callees)
             if (this.#sleepNames.has(callee.text) && isBlockingCall(callee)) this.problems.add(callee.getStart(), NO_SLEEP);
@@ -304,11 +311,9 @@ class Analysis {
 
     #element(node: ts.ElementAccessExpression): void {
         const key = node.argumentExpression;
-        const subject = this.#bindings.subject(node.expression);
-        if (ts.isStringLiteralLike(key)) {
-            if (READERS.has(key.text)) this.#readsBy(node.expression);
-            if (key.text === "body" && !isAssigned(node)) this.#readsBodyProperty.push(subject);
-        } else if (!this.#bindings.isNumber(key)) this.#reads(subject);
+        if (!ts.isStringLiteralLike(key)) return;
+        if (READERS.has(key.text)) this.#readsBy(node.expression);
+        if (key.text === "body" && !isAssigned(node)) this.#readsBodyProperty.push(this.#bindings.subject(node.expression));
     }
 
     // "{ body }" or "{ body: b }" of a declaration, a parameter or an assignment.
@@ -321,7 +326,6 @@ class Analysis {
 
     #identifier(node: ts.Identifier): void {
         if (node.text === "exports" && !this.#bindings.isDeclared("exports")) this.facts.dgate1 = true;
-        if (node.text === "Reflect") this.#reads("unknown");
         const isMember = ts.isPropertyAccessExpression(node.parent) && node.parent.name === node;
         if (READERS.has(node.text) && !isMember) this.#reads("unknown");
     }

@@ -6,7 +6,7 @@ import ts from "typescript";
 export type Subject = "request" | "response" | "neither" | "unknown";
 
 // What calls of methods with these names give is never itself a request or response of the API (though an
-// array of them may be), so a computed key of it names no method of theirs.
+// array of them may be).
 const DATA_METHODS = new Set(
     `arrayBuffer concat decode digest encode entries exec filter flat flatMap from fromEntries getAll
      getDocument getDocuments getCollection json keys map match matchAll of parse pathParam pathParams query
@@ -15,20 +15,6 @@ const DATA_METHODS = new Set(
 
 // The same of members.
 const DATA_MEMBERS = new Set(["documents", "env", "headers", "params", "query", "response"]);
-
-const ARITHMETIC = new Set([
-    ts.SyntaxKind.MinusToken,
-    ts.SyntaxKind.AsteriskToken,
-    ts.SyntaxKind.AsteriskAsteriskToken,
-    ts.SyntaxKind.SlashToken,
-    ts.SyntaxKind.PercentToken,
-    ts.SyntaxKind.AmpersandToken,
-    ts.SyntaxKind.BarToken,
-    ts.SyntaxKind.CaretToken,
-    ts.SyntaxKind.LessThanLessThanToken,
-    ts.SyntaxKind.GreaterThanGreaterThanToken,
-    ts.SyntaxKind.GreaterThanGreaterThanGreaterThanToken,
-]);
 
 function unwrap(e: ts.Expression): ts.Expression {
     while (
@@ -137,29 +123,5 @@ export class Bindings {
         if (name === "upstream") return "response";
         const data = DATA_MEMBERS.has(name) || DATA_METHODS.has(name);
         return data ? "neither" : "unknown";
-    }
-
-    // Whether a computed key can only be a number or a symbol.
-    isNumber(expression: ts.Expression, depth = 0): boolean {
-        const e = unwrap(expression);
-        if (ts.isNumericLiteral(e) || ts.isPostfixUnaryExpression(e)) return true;
-        if (ts.isPrefixUnaryExpression(e)) return e.operator !== ts.SyntaxKind.ExclamationToken;
-        if (ts.isPropertyAccessExpression(e))
-            return e.name.text === "length" || e.expression.getText() === "Symbol";
-        if (ts.isCallExpression(e)) return /^Math\.|^Number\(|^parseInt\(/.test(e.getText());
-        if (ts.isBinaryExpression(e)) {
-            if (ARITHMETIC.has(e.operatorToken.kind as never)) return true;
-            const plus = e.operatorToken.kind === ts.SyntaxKind.PlusToken;
-            return plus && this.isNumber(e.left, depth) && this.isNumber(e.right, depth);
-        }
-        if (!ts.isIdentifier(e) || depth >= 8) return false;
-        const value = this.#constant(e.text) ?? this.#counter(e.text);
-        return value !== undefined && this.isNumber(value, depth + 1);
-    }
-
-    // The start of "for (let i = 0; ...)".
-    #counter(name: string): ts.Expression | undefined {
-        const d = this.#declared.get(name);
-        return d != null && ts.isForStatement(d.parent.parent) ? d.initializer : undefined;
     }
 }

@@ -4,7 +4,7 @@ import ts from "typescript";
 
 import { originalPosition } from "../shared/mappings";
 import { analyse, type Api } from "./analyse";
-import { bodyFlags, type BodyFlags } from "./body_guess";
+import { bodyFlags, type BodyFlags } from "./body_wait";
 import { takeSourceMap } from "./bundled";
 import { standardDecorators } from "./decorators";
 import { parserErrors, syntaxErrors } from "./diagnostics";
@@ -35,6 +35,7 @@ export interface CompileRequest {
 const enum Generation {
     Unversioned,
     AsyncContext,
+    NamedReaders,
 }
 
 export interface Compiled extends Handlers, ExportFacts, BodyFlags {
@@ -194,7 +195,7 @@ class Compilation {
         return {
             ok: true,
             compiled: {
-                generation: Generation.AsyncContext,
+                generation: Generation.NamedReaders,
                 js: emitted.js + implicitTail(/\bdefault\b/.test(this.#file.text) ? facts.implicit : []),
                 map: emitted.map,
                 exports: facts.exports,

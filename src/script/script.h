@@ -639,7 +639,6 @@ enum script_body_need {
     SCRIPT_BODY_REQUIRED,
     SCRIPT_BODY_OPTIONAL_IF_UNREAD, /* another module may stream the body, from its first byte */
     SCRIPT_BODY_OPTIONAL,
-    SCRIPT_BODY_GUESSED,      /* only packages might read it: js/compiler/body_guess.ts */
     SCRIPT_BODY_UNLESS_LARGE, /* required up to the size limit: "x-streams-large" */
 };
 enum script_body_need route_modules_body_need(const struct route_modules *p);

@@ -19,8 +19,7 @@
  * file}, and their decoded size as "wasmBytes". They are not among the imports.
  * "mayUseFunction" is true, except in modules that an earlier release stored
  * (docs/internals/design/module-runtime.md).
- * "guessesRequestBody" and "awaitsResponseBody" weaken the two "reads" flags
- * (js/compiler/body_guess.ts).
+ * "awaitsResponseBody": the module needs no response buffered in advance (js/compiler/body_wait.ts).
  * "optionsSchema" is the schema that the source exports (config/model/modules/options_schema.h).
  * Only the library of dgate-runtime test has "runsTests": true.
  * Only the validate policy's module has "readsBodyExcept": [media types], and "boundsWork": true,
@@ -60,8 +59,9 @@ const char *compiler_version(void);
 enum compiler_generation {
     COMPILER_UNVERSIONED,
     COMPILER_ASYNC_CONTEXT, /* "await" restores the request's context */
+    COMPILER_NAMED_READERS, /* only the name of a reader sets the two "reads" flags */
 };
-enum { COMPILER_GENERATION = COMPILER_ASYNC_CONTEXT }; /* of this compiler */
+enum { COMPILER_GENERATION = COMPILER_NAMED_READERS }; /* of this compiler */
 
 /* Serves requests on fd until EOF. Returns the exit status of the process. */
 int compiler_serve(int fd, const struct compiler_options *options);

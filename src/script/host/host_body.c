@@ -2,7 +2,10 @@
  * response. */
 #include "script/host/host_body.h"
 
+#include <string.h>
+
 #include "core/base/body_budget.h"
+#include "core/base/mem.h"
 #include "core/codec/content_coding.h"
 #include "core/codec/http/http_head.h"
 #include "script/host/body_headers.h"
@@ -12,6 +15,7 @@
 #include "script/host/host_message.h"
 #include "script/jsc/jsvalue.h"
 #include "script/limits/script_values.h"
+#include "script/modules/route_modules.h"
 #include "script/modules/script_module.h"
 #include "script/vm/script_vm.h"
 
@@ -44,6 +48,30 @@ static JSValueRef throw_too_large(JSContextRef ctx, struct script_run *r, JSValu
     script_run_limit_exceeded(r, SCRIPT_LIMIT_BODY);
     return jsvalue_throw(ctx, exception, "the body is larger than %zu bytes (limit body)",
                          r->module->limits.body_max);
+}
+
+/* Returns true if the body streams because no module has named a reader or declared one. */
+static bool is_hidden_read(const struct script_run *r, bool is_request)
+{
+    if (r->function >= SCRIPT_FUNCTION_COUNT)
+        return false;
+    /* These two have declared that they can do without the body. */
+    return is_request ? !r->module->streams_large && !r->module->bounds_work
+                      : !r->program->reads_response;
+}
+
+JSValueRef host_body_throw_unbuffered(JSContextRef ctx, struct script_run *r, bool is_request,
+                                      JSValueRef *exception)
+{
+    const char *side = is_request ? "request" : "response";
+    if (!is_hidden_read(r, is_request))
+        return jsvalue_throw(ctx, exception, "the %s body is not available here", side);
+    char *text = mem_printf("the %s body is not buffered: call readBody() or readJson() by name, "
+                            "or declare \"x-buffers\": \"%s\" if the module has an optionsSchema",
+                            side, side);
+    const JSValueRef thrown = jsvalue_throw(ctx, exception, "%s", text);
+    script_run_end(r, SCRIPT_THREW, text, strlen(text));
+    return thrown;
 }
 
 static bool is_supported(struct str coding)
@@ -90,8 +118,7 @@ static JSValueRef read(JSContextRef ctx, size_t argc, const JSValueRef argv[], b
     const bool is_request = (int)host_number(ctx, argc, argv, 1) == HOST_MESSAGE_REQUEST;
     struct script_body *b = is_request ? &r->x->request_body : &r->x->upstream_body;
     if (!b->buffered && !b->replaced && !b->bodiless)
-        return jsvalue_throw(ctx, exception, "the %s body is not available here",
-                             is_request ? "request" : "response");
+        return host_body_throw_unbuffered(ctx, r, is_request, exception);
     b->was_read = true;
     if (b->bodiless)
         return JSValueMakeUndefined(ctx);

@@ -2,6 +2,8 @@
 #ifndef SCRIPT_HOST_HOST_BODY_H
 #define SCRIPT_HOST_HOST_BODY_H
 
+#include <JavaScriptCore/JavaScript.h>
+
 #include "script/script.h"
 
 #define HOST_BODY_NO_MEMORY "too many bodies are buffered (limits.body_memory)"
@@ -11,6 +13,11 @@
  * headers exceed their limits. */
 bool host_body_respond(struct script_run *r, uint16_t status, bool is_json, struct str data)
     __attribute__((warn_unused_result));
+
+/* Throws for the read of a body that is not buffered. If the modules have hidden that read from the
+ * compiler, it also fails the call, so that a "catch" cannot pass the body on unchecked. */
+JSValueRef host_body_throw_unbuffered(JSContextRef ctx, struct script_run *r, bool is_request,
+                                      JSValueRef *exception);
 
 /* Replaces a body with the contents of next, which it empties. An identical body keeps its
  * representation headers. */

@@ -93,7 +93,7 @@ static bool begin(struct json_call *c, JSContextRef ctx, size_t argc, const JSVa
     struct script_body *b = &c->run->x->request_body;
     const size_t max = c->run->module->limits.body_max;
     if (!b->buffered && !b->replaced) {
-        (void)jsvalue_throw(ctx, exception, "the request body is not available here");
+        (void)host_body_throw_unbuffered(ctx, c->run, true, exception);
         return false;
     }
     b->was_read = true;

@@ -201,7 +201,7 @@ static uint32_t read_chains(const struct route_modules *p, JSObjectRef list, uns
     return number_at(p->realm->ctx, list, at);
 }
 
-/* Middleware streams bodies, whatever the compiler has guessed from its source. */
+/* Middleware streams bodies, whatever its source names. */
 static void read_segments(struct route_modules *p, JSObjectRef list, unsigned at)
 {
     const uint32_t count = number_at(p->realm->ctx, list, at++);
@@ -398,8 +398,8 @@ static bool imports_library(const struct model_module *m)
     return false;
 }
 
-/* The compiler assumes that a module reads both bodies when it cannot tell. Buffering would stall a
- * watched stream, so there the assumption does not count for a module that only sees requests,
+/* A reader counts for both bodies if the compiler cannot tell its object. Buffering would stall a
+ * watched stream, so there such a reader does not count for a module that only sees requests,
  * or for a program, which streams. */
 static bool reads_response(const struct route_modules *p, const struct model_module *const *modules,
                            size_t count)
@@ -419,44 +419,32 @@ static bool reads_response(const struct route_modules *p, const struct model_mod
     return false;
 }
 
-/* Returns true if m may rely on a body that is buffered for another module. The compiler has ruled
- * that out where it sets "guessesRequestBody". The validate policy states its need. */
-static bool may_use_buffer(const struct model_module *m)
-{
-    return !compiled_flag(m, "guessesRequestBody") &&
-           json_object_get(m->compiled, "readsBodyExcept") == NULL &&
-           (mentions(m, STR("body")) || mentions(m, STR("trailer")));
-}
-
 static bool needs_whole_response(const struct script_module *u, const struct model_module *m)
 {
     const bool is_script = str_eq(json_text_member(m->compiled, "flavour"), STR("dgate2"));
-    if (!u->reads_response) /* trailers, and the body of a DGate 2 script, cannot wait */
-        return may_use_buffer(m) && (mentions(m, STR("trailer")) || is_script);
+    const bool can_wait = compiled_flag(m, "awaitsResponseBody");
+    if (!u->reads_response) { /* trailers, and the body of a DGate 2 script, cannot wait */
+        return !can_wait && !u->bounds_work &&
+               (mentions(m, STR("trailer")) || (is_script && mentions(m, STR("body"))));
+    }
     const bool is_declared = options_schema_of(m->compiled) != NULL; /* by x-buffers */
-    return is_declared || !compiled_flag(m, "awaitsResponseBody");
+    return is_declared || !can_wait;
 }
 
 static void init_body_need(struct route_modules *p, const struct model_module *const *modules,
                            size_t count)
 {
     bool only_reports = false;
-    bool streams_large = false;
     for (size_t i = 0; i < count; i++) {
-        streams_large |= p->modules[i].streams_large;
-        if (p->modules[i].streams_large)
-            continue;
-        if (p->modules[i].reads_request && !p->modules[i].guesses_request)
-            return;
-        if (p->reads_request && may_use_buffer(modules[i]))
+        if (p->modules[i].reads_request && !p->modules[i].streams_large)
             return;
         only_reports |= compiled_flag(modules[i], "onlyReports");
     }
     if (p->reads_request)
-        p->body_need = streams_large ? SCRIPT_BODY_UNLESS_LARGE : SCRIPT_BODY_GUESSED;
+        p->body_need = SCRIPT_BODY_UNLESS_LARGE;
     else if (only_reports)
         p->body_need = count == 1 ? SCRIPT_BODY_OPTIONAL : SCRIPT_BODY_OPTIONAL_IF_UNREAD;
-    if (p->reads_request && only_reports) { /* the policy takes what the guess buffers */
+    if (p->reads_request && only_reports) { /* the policy takes what is buffered */
         json_decref(p->unread_types);
         p->unread_types = NULL;
     }

@@ -77,9 +77,10 @@ void script_module_set_options(struct script_module *u, const struct model_modul
     const json_t *schema = options_schema_of(m->compiled);
     if (schema == NULL) {
         u->options = options != NULL ? json_dumps(options, JSON_COMPACT) : NULL;
-        u->reads_request = json_get_bool(m->compiled, "readsRequestBody");
+        /* Until it is recompiled, a form before COMPILER_NAMED_READERS may have a guess. */
+        u->reads_request = json_get_bool(m->compiled, "readsRequestBody") &&
+                           !json_get_bool(m->compiled, "guessesRequestBody");
         u->reads_response = json_get_bool(m->compiled, "readsResponseBody");
-        u->guesses_request = json_get_bool(m->compiled, "guessesRequestBody");
         return;
     }
     json_t *completed = options_schema_complete(schema, options);

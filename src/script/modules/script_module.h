@@ -27,7 +27,6 @@ struct script_module {
     bool reads_request;       /* it needs that body buffered, with those options */
     bool reads_response;
     bool streams_large;          /* it can do without a request body that is too large */
-    bool guesses_request;        /* as "guessesRequestBody" in compiler/compiler.h */
     struct script_limits limits; /* the server's limits with the module's overrides */
     bool has_own_cpu;            /* it sets limits.cpu, and so gets no burst allowance */
     uint64_t own_wall_ms;        /* limits.wall unless that is the server's; else 0 */

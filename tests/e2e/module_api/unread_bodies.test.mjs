@@ -98,9 +98,12 @@ async function announceUpload(path, type = 'application/json') {
     return res?.statusCode;
 }
 
-test('neither a package nor the size of a bundle holds a body', async () => {
-    for (const source of [await withPackage(SET_HEADER), await withPackage(SET_HEADER + PADDING)]) {
+test('code that names no reader changes nothing about bodies, ranges or validators', async () => {
+    const computed = `export const f = (m, key) => m[key] ?? Reflect.get(m, key); ${SET_HEADER}`;
+    for (const source of [computed, await withPackage(SET_HEADER), await withPackage(SET_HEADER + PADDING)]) {
         const path = await route(source);
+        assert.equal((await gateway.proxy(`${path}/x`, { headers: { Range: 'bytes=0-1' } })).status, 206);
+        assert.equal((await gateway.proxy(`${path}/x`, { headers: { 'If-None-Match': '"a"' } })).status, 304);
         await assertResponsesStream(path);
         assert.equal((await gateway.proxy(`${path}/upload`, { method: 'PUT', body: LARGE })).json, digest(LARGE));
         assert.equal(await uploadChunked(path), digest(LARGE));
@@ -119,23 +122,26 @@ test('gRPC streams in both directions beside a package', async (t) => {
 });
 
 test('the start of an upload that outgrows the buffer reaches a spool and a stream', async () => {
-    assert.equal(await uploadChunked(await route(await withPackage(SET_HEADER), { service: 'spooled' })), digest(LARGE));
-    const relay = await withPackage(`export const requestHandler = (ctx) =>
+    const optional = `export const optionsSchema = { $schema: "dgate:options", type: "object", "x-buffers": "request",
+        properties: { large: { type: "string", default: "skip", "x-streams-large": ["skip"] } } };`;
+    assert.equal(await uploadChunked(await route(optional + SET_HEADER, { service: 'spooled' })), digest(LARGE));
+    const relay = await withPackage(`${optional} export const requestHandler = (ctx) =>
         fetch("http://127.0.0.1:${upstream.address().port}/upload", { method: 'PUT', body: propertyOf(ctx.request())(${hidden('body')}), duplex: "half" });`);
     assert.equal(await uploadChunked(await route(relay, { service: undefined })), digest(LARGE));
 });
 
-test('a read through a package works, or fails the request', async () => {
-    const path = await route(await withPackage(`const read = (m) => propertyOf(m)(["read", "Json"].join("")).call(m);
-        export function requestModifier(ctx) { ctx.set("sent", read(ctx.request())); }
-        ${modifier('u.writeJson([ctx.get("sent"), (await read(u)).name]);')}`));
-    assert.deepEqual((await gateway.proxy(`${path}/x`, { method: 'PUT', body: '1' })).json, [1, 'ada']);
-    assert.equal(await announceUpload(path), 500);
+test('a hidden read fails the request, also inside try, and the log names the fix', async () => {
+    const read = (message) => `try { await ${message}[${hidden('readJson')}](); } catch {}`;
+    for (const [side, source, status] of [['request', `export async function requestModifier(ctx) { ${read('ctx.request()')} }`, 500], ['response', modifier(read('u')), 502]]) {
+        assert.equal((await gateway.proxy(`${await route(source)}/x`, { method: 'PUT', body: '1' })).status, status);
+        await gateway.logged(`the ${side} body is not buffered: call readBody() or readJson() by name`);
+    }
 });
 
-test('a named reader, an own computed key and the validate policy still require the request body', async () => {
-    for (const code of ['export const f = (m) => propertyOf(m)("readBody");', 'export const f = (m, key) => m[key]();']) {
-        for (const padding of ['', PADDING]) assert.equal(await announceUpload(await route(await withPackage(SET_HEADER + code + padding))), 413, code);
+test('a named reader and the validate policy require the request body', async () => {
+    for (const padding of ['', PADDING]) {
+        assert.equal(await announceUpload(await route(await withPackage(`${SET_HEADER} export const f = (m) => propertyOf(m)("readBody"); ${padding}`))), 413);
+        assert.equal(await announceUpload(await route(await withPackage(modifier('await ctx.upstream().readBody();') + padding))), undefined);
     }
     const guess = await withPackage(SET_HEADER);
     assert.equal(await announceUpload(await route([guess, 'export function requestModifier(ctx) { ctx.request().readBody(); }'])), 413);
@@ -209,31 +215,10 @@ test('a first read works after the modifiers have ended', async (t) => {
     assert.deepEqual(await buffer(session.request({ ':method': 'POST', ':path': `${path}/Get`, 'content-type': 'application/grpc' }).end(message)), message);
 });
 
-test('beside a package, `body` is a copy in one chunk, also of an event stream', async () => {
-    const guess = await withPackage(SET_HEADER);
-    const redact = 'new TransformStream({ transform: (chunk, c) => c.enqueue(chunk.slice(6)) })';
-    for (const [use, expected] of [
-        [(body) => `await new Response(${body}).text();`, 'data: 1\n\n'],
-        [(body) => `u.setBody(${body}.pipeThrough(${redact}));`, '1\n\n'],
-        [(body) => `return new Response(${body}.pipeThrough(${redact}));`, '1\n\n'],
-    ]) {
-        const own = modifier(use('u.body'));
-        for (const sources of [await withPackage(own), [guess, own], await withPackage(modifier(use(`propertyOf(u)(${hidden('body')})`)))])
-            assert.equal((await gateway.proxy(`${await route(sources)}/event`)).text, expected, own);
-    }
-});
-
-test('beside a package, a module can inspect the `body` of a gRPC call', async (t) => {
-    const peek = `export async function requestModifier(ctx) { await new Response(ctx.request().body).text(); }
-        ${modifier('await new Response(u.body).text();')}`;
-    const session = http2.connect(gateway.proxyUrl);
-    t.after(() => session.destroy());
-    const message = Buffer.of(0, 0, 0, 0, 1, 7);
-    for (const sources of [await withPackage(peek), [await withPackage(SET_HEADER), peek]]) {
-        const path = await route(sources, { service: 'grpc' });
-        const call = session.request({ ':method': 'POST', ':path': `${path}/Get`, 'content-type': 'application/grpc' });
-        assert.deepEqual(await buffer(call.end(message)), message);
-    }
+test('beside a reader, `body` is a copy in one chunk, also of an event stream', async () => {
+    const redact = 'u.body.pipeThrough(new TransformStream({ transform: (chunk, c) => c.enqueue(chunk.slice(6)) }))';
+    for (const [code, expected] of [['await new Response(u.body).text();', 'data: 1\n\n'], [`u.setBody(${redact});`, '1\n\n'], [`return new Response(${redact});`, '1\n\n']])
+        assert.equal((await gateway.proxy(`${await route([IF_JSON, modifier(code)])}/event`)).text, expected, code);
 });
 
 test('a read that may be late, or x-buffers, buffers every response', async () => {
@@ -257,7 +242,7 @@ test('a module cannot pass on a body that it failed to read', async () => {
 });
 
 test('reads work in any order, awaited or not', async () => {
-    const viaPackage = (code) => withPackage(modifier(code.replace(/u\.(read\w+)\(\)/g, (_, name) => `propertyOf(u)(${hidden(name)}).call(u)`)));
+    const reading = (code) => modifier(`if (!u) await u.readBody(); ${code}`);
     for (const [code, expected] of [
         ['u.readJson().then((v) => u.writeBody(v.name));', 'ada'],
         ['(async () => { for (let i = 0; i < 20; i++) await null; u.writeBody((await u.readJson()).name); })();', 'ada'],
@@ -270,14 +255,14 @@ test('reads work in any order, awaited or not', async () => {
         ['await new Response(u.body).json();', SECRET],
         ['u.writeBody(u.trailer.get("X-Sum"));', '42'],
     ])
-        assert.equal((await gateway.proxy(`${await route(await viaPackage(code))}/x`)).text, expected, code);
+        assert.equal((await gateway.proxy(`${await route(reading(code))}/x`)).text, expected, code);
     const chain = await route([modifier('u.writeJson([await u.readJson()]);'), modifier('u.readJson().then((v) => u.writeJson(v.name));')]);
     assert.deepEqual((await gateway.proxy(`${chain}/x`)).json, ['ada']);
-    assert.equal((await gateway.proxy(`${await route(await viaPackage('u.readBody(); throw new Error("planned");'))}/events`)).status, 502);
+    assert.equal((await gateway.proxy(`${await route(modifier('u.readBody(); throw new Error("planned");'))}/events`)).status, 502);
 });
 
 test('a package that is written for DGate keeps its buffered response', async () => {
-    const source = await withPackage(modifier('u.writeBody(u.trailer.get("X-Sum"));'), 'node_modules/plugin/index.js');
+    const source = await withPackage(modifier('if (!u) await u.readBody(); u.writeBody(u.trailer.get("X-Sum"));'), 'node_modules/plugin/index.js');
     assert.equal((await gateway.proxy(`${await route(source)}/x`)).text, '42');
 });
 

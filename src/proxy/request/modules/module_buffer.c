@@ -56,7 +56,7 @@ bool module_buffer_wants_request(const struct proxy_request *r)
         return false;
     const json_t *unread = route_modules_unread_types(r->program);
     if (route_modules_reads_request_body(r->program))
-        return r->grpc.kind == GRPC_NONE || !needs_only(r, SCRIPT_BODY_GUESSED);
+        return true;
     if (unread == NULL)
         return false;
     const enum script_body_need need = route_modules_body_need(r->program);
@@ -65,11 +65,8 @@ bool module_buffer_wants_request(const struct proxy_request *r)
                : wants_optional(r, need);
 }
 
-/* A guess may be right, so it gives way only where the request would fail. */
 static bool may_skip_request(const struct proxy_request *r)
 {
-    if (needs_only(r, SCRIPT_BODY_GUESSED))
-        return r->upload.credit == 0 && (!r->modules->awaits_memory || r->timer_fired);
     const enum script_body_need need = route_modules_body_need(r->program);
     return need == SCRIPT_BODY_OPTIONAL || (need == SCRIPT_BODY_OPTIONAL_IF_UNREAD &&
                                             r->upload.received == 0 && r->upload.credit == 0);

@@ -221,7 +221,8 @@ static void unbuffered_body_cannot_be_read(void **state)
     fixture_module(
         f, HANDLER
         "{ try { ctx.request().readBody(); } catch (e: any) { ctx.response().send(e.message); } }");
-    assert_string_equal(fixture_handle(f), "the request body is not available here");
+    assert_non_null(strstr(fixture_handle(f), "the request body is not buffered"));
+    assert_int_equal(f->status, SCRIPT_THREW);
     fixture_module(
         f, HANDLER
         "{ ctx.request().writeBody('own'); ctx.response().send(ctx.request().readBody()); }");

@@ -1,5 +1,4 @@
-// Body guess: finds the modules that may read a body, but do not need it buffered in advance. Nearly every package has a
-// computed key, which could in theory name readBody().
+// Body wait: finds the modules that can wait at the read of a response, which then needs no buffering in advance.
 
 import ts from "typescript";
 
@@ -10,19 +9,14 @@ import { Bindings } from "./bindings";
 type Range = [start: number, end: number];
 
 export interface BodyFlags {
-    guessesRequestBody?: true; // at most packages read it
     awaitsResponseBody?: true; // it can be buffered at the read
 }
 
-const READERS = ["readBody", "readJson", "readWriteBody"];
+export const READERS = ["readBody", "readJson", "readWriteBody"];
 const NAMES_READER = new RegExp(`\\b(?:${READERS.join("|")})\\b`);
 // They run before the response is sent or discarded.
 const TIMELY_HANDLERS = new Set(["responseModifier", "requestModifier", "requestHandler", "fetchUpstream", "fetchUpstreamUrl"]);
 const MAY_WAIT = /\b(?:await|set(?:Timeout|Interval|Immediate)|sleep|asyncSleep|fetch)\b/;
-// The other methods that need a buffered request. Two of the names are common, so they count only as calls.
-const REQUEST_METHODS = /\b(?:patchJson|base64Members)\b|\.members\(|\.retry\(\)/;
-// These members behave differently once a body is buffered.
-const MEMBERS = new Set(["body", "trailer"]);
 // A package's file that is written for DGate counts as the module's own.
 const USES_CONTEXT = /\.(?:upstream|request)\(\)|\.trailer\b/;
 
@@ -81,30 +75,18 @@ function mayReadUntimely(uses: ReadonlyMap<string, ts.Node[]>, hasOtherWaits: bo
     return false;
 }
 
-// Returns true if the node may reach a body without a reader's name.
-function mayUseBody(node: ts.Node, bindings: () => Bindings): boolean {
-    if (ts.isIdentifier(node)) return node.text === "Reflect";
-    if (ts.isStringLiteralLike(node)) return MEMBERS.has(node.text);
-    if (ts.isPropertyAccessExpression(node)) return MEMBERS.has(node.name.text);
-    if (ts.isBindingElement(node)) return MEMBERS.has((node.propertyName ?? node.name).getText());
-    if (!ts.isElementAccessExpression(node) || ts.isStringLiteralLike(node.argumentExpression)) return false;
-    return !bindings().isNumber(node.argumentExpression) && bindings().subject(node.expression) !== "neither";
-}
-
 // files is from takeSourceMap(). Without a source map, all code is the module's own.
 export function bodyFlags(file: ts.SourceFile, files: string, facts: Facts): BodyFlags {
-    if (!facts.dgate1 || !(facts.readsRequestBody || facts.readsResponseBody)) return {};
+    if (!facts.dgate1 || !(facts.readsResponseBody || file.text.includes("trailer"))) return {};
     const ranges = ownRanges(file, files);
     const namesReader = NAMES_READER.test(file.text);
     let known: Bindings | undefined;
     const bindings = () => (known ??= new Bindings(file));
     const uses = new Map<string, ts.Node[]>(); // of each name, except as a member of the request
-    let usesBody = false as boolean;
     let next = 0; // the first range that has not ended: nodes are visited in the order of their starts
     const visit = (node: ts.Node): void => {
         while ((ranges[next]?.[1] ?? Infinity) <= node.pos) next++;
         if ((ranges[next]?.[0] ?? Infinity) >= node.end) return;
-        usesBody ||= mayUseBody(node, bindings);
         if (ts.isPropertyAccessExpression(node) && READERS.includes(node.name.text) && bindings().subject(node.expression) === "request") return;
         if ((ts.isIdentifier(node) || ts.isStringLiteralLike(node)) && uses.get(node.text)?.push(node) === undefined) uses.set(node.text, [node]);
         ts.forEachChild(node, visit);
@@ -113,9 +95,5 @@ export function bodyFlags(file: ts.SourceFile, files: string, facts: Facts): Bod
     const hasWaits = namesReader && ranges.some((range) => MAY_WAIT.test(file.text.slice(...range)));
     // Trailers are read synchronously.
     const needsResponse = facts.watchesEvents || uses.has("trailer") || mayReadUntimely(uses, hasWaits);
-    const needsRequest = usesBody || (facts.readsRequestBody && (namesReader || REQUEST_METHODS.test(file.text)));
-    return {
-        ...(!needsRequest && { guessesRequestBody: true }),
-        ...(facts.readsResponseBody && !needsResponse && { awaitsResponseBody: true }),
-    };
+    return needsResponse ? {} : { awaitsResponseBody: true };
 }
