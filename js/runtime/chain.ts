@@ -10,7 +10,7 @@ import { logLine } from "./console";
 import { describeUncaught } from "./error_report";
 import { describe, GatewayError, typeOf } from "./errors";
 import { GUARD_HANDLER } from "./guard";
-import { host, Level, Outcome } from "./host";
+import { host, Level, Num, Outcome } from "./host";
 import { runPolicyHandler } from "./policy_handlers";
 import type { RouteModules } from "./route_modules";
 import { requireResponse } from "./program_handlers";
@@ -44,6 +44,7 @@ export interface Link extends Source {
     readonly call: Handler;
     readonly isProgram: boolean;
     readonly mustRespond: boolean; // a promise that it returns must resolve to a Response
+    around?: readonly Link[]; // the responseModifiers that get its response; undefined: none
 }
 
 // Given instead of a URL.
@@ -107,6 +108,19 @@ function handlerOf(called: Called, name: string, kind: Kind): Handler | undefine
     return kind === Kind.ResponseModifier ? finishingReads(endingWithoutBody(handler)) : handler;
 }
 
+// A function that responds on the way down has only the earlier modules around it. The target has all others.
+function linkAround(chains: Link[][]): Link[][] {
+    const modifiers = (chains[Kind.ResponseModifier] as Link[]).filter((link) => !link.isProgram);
+    for (const kind of [Kind.RequestModifier, Kind.FetchUpstream, Kind.RequestHandler, Kind.ErrorHandler]) {
+        const isTarget = kind === Kind.RequestHandler || kind === Kind.FetchUpstream;
+        for (const link of chains[kind] as Link[]) {
+            const around = modifiers.filter(({ module }) => (isTarget ? module !== link.module : module < link.module));
+            if (around.length > 0) link.around = around;
+        }
+    }
+    return chains;
+}
+
 // The called modules' functions of each kind, in the order of the calls. Programs follow the
 // requestModifiers of their stage up to the module lastModifierOf(stage).
 export function makeChains(called: readonly Called[], lastModifierOf: (stage: number) => number): Link[][] {
@@ -114,7 +128,7 @@ export function makeChains(called: readonly Called[], lastModifierOf: (stage: nu
         const { stage } = called.find((e) => e.module === module) as Called;
         return 2 * stage + Number(isProgram || module > lastModifierOf(stage));
     };
-    return FUNCTIONS.map((name, kind) => {
+    const chains = FUNCTIONS.map((name, kind) => {
         const found: Link[] = [];
         for (const e of called) {
             const verdict = e.isGuard ? Verdict.Guard : e.isScript ? Verdict.Script : Verdict.Module;
@@ -132,6 +146,7 @@ export function makeChains(called: readonly Called[], lastModifierOf: (stage: nu
         // That there is one only is seen to when the route is put (src/change/validate/modules/change_chain.c).
         return kind === Kind.FetchUpstream ? found.slice(0, 1) : found;
     });
+    return linkAround(chains);
 }
 
 // The ctx of each request, by the slot in its handle.
@@ -228,7 +243,7 @@ class Call {
     private finish(value: unknown): void {
         if (!this.isOn()) return;
         try {
-            const text = resultText(this.kind, this.ctx, value);
+            const text = resultText(this.kind, this.ctx, value, this.chain[this.next - 1]);
             if (this.isInRun()) this.result = text ?? Outcome.Done;
             else host.done(this.handle, this.call, Outcome.Done, text);
         } catch (error) {
@@ -313,11 +328,23 @@ function apply(kind: Kind, ctx: Context, value: unknown, link: Link): Promise<vo
         return undefined;
     }
     if (kind === Kind.ResponseModifier) Context.replaceUpstream(ctx, value);
+    else if (link.around !== undefined && mayPassUp(kind, ctx)) Context.respondLater(ctx, value);
     else Context.respond(ctx, value);
     return undefined;
 }
 
-function resultText(kind: Kind, ctx: Context, value: unknown): string | undefined {
+// The responseModifiers run once, so not for the errorHandler that follows their own failure.
+function mayPassUp(kind: Kind, ctx: Context): boolean {
+    return kind !== Kind.ErrorHandler || host.number(Context.handleOf(ctx), Num.UpstreamStatus) === 0;
+}
+
+// Any text beside a response asks the host for the responseModifiers: see src/proxy/request/modules/module_response.h.
+const PASS_UP = "up";
+
+// last is the function that has ended the chain.
+function resultText(kind: Kind, ctx: Context, value: unknown, last: Link | undefined): string | undefined {
+    if (last?.around !== undefined && (kind === Kind.RequestHandler || Context.hasResponded(ctx)) && mayPassUp(kind, ctx) && Context.passUp(ctx, last.around))
+        return PASS_UP;
     if (kind === Kind.ResponseModifier) Context.sendUpstream(ctx);
     if (kind !== Kind.FetchUpstream || Context.hasResponded(ctx)) return undefined;
     if (value === SERVICE_CHOOSES) return undefined;
@@ -362,7 +389,7 @@ export function run(
         linked.finishers?.next(ctx, errorText as string, position);
         return Outcome.Done;
     }
-    let chain = linked.chains[kind] as Link[];
+    let chain = linked.chains[kind] as readonly Link[];
     if (position !== undefined) {
         inherit(ctx, parent as number);
         chain = enterRest(handle, position, kind, chain);
@@ -375,8 +402,10 @@ export function run(
     }
     try {
         Context.handOverRequest(ctx);
+        if (kind === Kind.ResponseModifier) chain = Context.takePassed(ctx) ?? chain;
         let value: unknown;
-        for (let i = 0; i < chain.length; ) {
+        let i = 0;
+        while (i < chain.length) {
             if (i > 0) handOver(kind, ctx, chain[i] as Link);
             const { call: callLink } = chain[i++] as Link; // this is not for modules
             value = callLink(ctx, error);
@@ -390,12 +419,12 @@ export function run(
         }
         const written = conclude(kind, ctx, value);
         if (written !== undefined) {
-            const waiting = new Call(handle, call, kind, chain, ctx, error, chain.length);
+            const waiting = new Call(handle, call, kind, chain, ctx, error, i);
             waiting.waitCommitted(written, value);
             return park(waiting);
         }
         drain();
-        return resultText(kind, ctx, value) ?? Outcome.Done;
+        return resultText(kind, ctx, value, chain[i - 1]) ?? Outcome.Done;
     } catch (failure) {
         host.done(handle, call, Outcome.Threw, describe(failure), describeUncaught(failure));
         return Outcome.Threw;

@@ -1,5 +1,6 @@
 // ctx: what a module's functions get. Nothing in it is converted before it is read.
 
+import type { Link } from "./chain";
 import { requireAlive, requireOwner } from "./current";
 import { GatewayError } from "./errors";
 import { fetchRoute } from "./fetch_route";
@@ -17,7 +18,7 @@ import { Response } from "./response";
 import { ScriptContext } from "./script_context";
 import { Upstream } from "./upstream";
 import type { OnEvent } from "./watch_events";
-import { hasBody, moveBody, ownerOf, sourceOf, takeContent } from "./web/body";
+import { hasBody, moveBody, ownerOf, peekContent, sourceOf, takeContent } from "./web/body";
 import { takeEncoded } from "./web/encoded_body";
 import { NativeStream } from "./web/native_stream";
 import { pump } from "./web/pump";
@@ -87,6 +88,8 @@ class Extras {
     caller: unknown;
     script: ScriptContext | undefined;
     isRetrying = false;
+    around: readonly Link[] | undefined; // the responseModifiers that get the response of a module
+    unsent: { response: WebResponse; body: unknown } | undefined; // that response, unless the host has it
 }
 
 export class Context {
@@ -135,7 +138,7 @@ export class Context {
     // Only the values of set() survive a retry.
     static restart(ctx: Context): void {
         const extras = Context.#extrasOf(ctx);
-        ctx.#request = ctx.#response = ctx.#upstream = extras.resources = extras.script = undefined;
+        ctx.#request = ctx.#response = ctx.#upstream = extras.resources = extras.script = extras.around = extras.unsent = undefined;
         ctx.#answered = extras.isRetrying = false;
     }
 
@@ -170,6 +173,7 @@ export class Context {
     static discardResponse(ctx: Context): void {
         ctx.#response = undefined;
         ctx.#answered = false;
+        if (ctx.#extras !== undefined) ctx.#extras.around = ctx.#extras.unsent = undefined;
         if (ctx.#extras?.script !== undefined) ScriptContext.discard(ctx.#extras.script);
     }
 
@@ -190,7 +194,7 @@ export class Context {
     }
 
     // Answers with a Response. The headers of ctx.response() stay, unless the Response has one of that name.
-    static respond(ctx: Context, response: WebResponse): void {
+    static respond(ctx: Context, response: WebResponse, isPassedUp = false): void {
         const handle = ctx.#handle;
         if (Context.hasResponded(ctx)) throw new GatewayError("a response was already sent");
         if (response.status < 200) upgrade(handle, response);
@@ -203,10 +207,46 @@ export class Context {
         }
         if (isText || content === null) {
             setFields(new Fields(handle, Side.Response), response);
-            if (!isText) keepHeadLength(handle, response);
+            if (!isText && !isPassedUp) keepHeadLength(handle, response);
             if (!isText || !postAnswer(handle, response.status, false, content)) host.send(handle, response.status, content ?? undefined);
         } else sendContent(handle, response, content);
         ctx.#answered = true;
+    }
+
+    // The same if responseModifiers will get the Response. A stream must not flow before they have seen it.
+    static respondLater(ctx: Context, response: WebResponse): void {
+        const content = peekContent(response);
+        if (response.status < 200 || content === null || typeof content === "string" || Context.hasResponded(ctx)) return Context.respond(ctx, response, true);
+        requireOwner(ownerOf(response), "the Response");
+        ReceivedBody.untouched(content)?.open(); // the client may wait to be asked for it
+        Context.#extrasOf(ctx).unsent = { response, body: moveBody(response) };
+        host.send(ctx.#handle, response.status, undefined);
+        ctx.#answered = true;
+    }
+
+    // Leaves the response of a module to those responseModifiers. Returns false for a rejection, a retry or a WebSocket.
+    static passUp(ctx: Context, around: readonly Link[]): boolean {
+        if (Context.hasRejected(ctx) || Context.isRetrying(ctx) || host.number(ctx.#handle, Num.ResponseStatus) === 101) return false;
+        Context.#extrasOf(ctx).around = around;
+        return true;
+    }
+
+    // Makes that response the upstream's, and returns its responseModifiers. undefined: no module has responded.
+    static takePassed(ctx: Context): readonly Link[] | undefined {
+        const extras = ctx.#extras;
+        if (extras?.around === undefined) return undefined;
+        const { around, unsent } = extras;
+        extras.around = extras.unsent = undefined;
+        ctx.#answered = false;
+        if (ctx.#response !== undefined) Response.reopen(ctx.#response);
+        const { module } = around[0] as Link;
+        host.enter(ctx.#handle, module);
+        if (unsent === undefined) return around;
+        const upstream = ctx.#upstream as Upstream;
+        upstream.setBody(unsent.body);
+        setFields(upstream.headers, unsent.response);
+        host.enter(ctx.#handle, module); // from here on, the headers describe a received body
+        return around;
     }
 
     // The request goes on as a Request says that a requestModifier returned.

@@ -79,6 +79,7 @@ export function runsAt(position: number, kind: Kind, module: number, isProgram =
     const parent = parentAt(position);
     if (kind === Kind.RequestModifier || kind === Kind.RequestFinished) return (isProgram ? isLater : module > lastModifierAt(position)) && parent !== Parent.Handles;
     if (kind === Kind.RequestHandler) return isLater || parent !== Parent.Handles;
+    if (kind === Kind.ResponseModifier) return isLater && parent !== Parent.Handles;
     return isLater || parent !== Parent.Proxies || kind === Kind.FetchUpstream;
 }
 

@@ -165,6 +165,9 @@ function misplacedMiddleware({ named, main }: Sources): string | undefined {
     return name === undefined ? undefined : `the middleware ${name} is not the default export, so it would never run: write export default middleware(...)`;
 }
 
+// Without one of these, a request would pass unchecked, or a response unredacted.
+const mustHaveValue = (name: string): boolean => name === "responseModifier" || GUARDS.includes(name);
+
 // Returns the module's handlers, or an error message. isOnly: no other module can import() it as a library.
 export function functionsOf(exports: unknown, isOnly: boolean): ModuleFunctions | string {
     const sources = sourcesOf(exports);
@@ -177,6 +180,8 @@ export function functionsOf(exports: unknown, isOnly: boolean): ModuleFunctions 
         // A framework's application object has its own errorHandler, which is not for DGate.
         const isOurs = name !== "errorHandler" || typeof fetch !== "function" || (main !== undefined && isPlain(main));
         const f = isOurs ? handlerOf(sources, name, found.warnings) : named[name];
+        if (f === undefined && mustHaveValue(name) && (name in named || (main !== undefined && fetch === undefined && name in main)))
+            return `${name} is exported but has no value`;
         if (f === undefined || f === null) continue;
         if (typeof f !== "function" && name === REQUEST_FINISHED) continue; // older modules may export anything by this name
         if (typeof f !== "function") return `${name} is exported but is not a function`;
@@ -219,9 +224,7 @@ export function exportFaultOf(exports: unknown): ExportFault | undefined {
     if (foreign !== undefined) return { ...foreign, why: `${foreign.why}: write export default { fetch }` };
     const nested = hasGuard ? undefined : nestedGuard(sources);
     if (nested !== undefined) return { why: nested, isCertain: false };
-    const isListed = (name: string): boolean => name in sources.named || (sources.main !== undefined && name in sources.main);
-    const absent = given.fetch === undefined ? GUARDS.find((name) => isListed(name) && !given.functions.has(name)) : undefined;
-    const why = absent !== undefined ? `${absent} is exported but has no value` : given.warnings[0];
+    const why = given.warnings[0];
     return why === undefined ? undefined : { why, isCertain: false };
 }
 

@@ -6,7 +6,6 @@ import type { AnyFunction } from "./exports";
 export const enum Role {
     Listed,
     Guard,
-    Library,
 }
 
 // The key of a guard's requestHandler, which runs after its requestModifier and like one.

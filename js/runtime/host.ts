@@ -44,6 +44,7 @@ export const enum Num {
     StrippedLength, // of the path, what the service is not asked with
     RequestWhole,
     IsProxied,
+    IsHeld,
 }
 
 export const enum Side {

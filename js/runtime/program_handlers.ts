@@ -117,6 +117,7 @@ export class ExecutionContext {
 function inHandlerPhase(module: string, fetch: AnyFunction, options: object | undefined, placement: Placement): Handler {
     return (context) => {
         const handle = Context.handleOf(context);
+        if (placement.ownsFolder && host.number(handle, Num.IsHeld) !== 0) return undefined; // it precedes only its folder
         const state = currentRequest();
         const request = (state.received = requestOf(handle));
         state.receiver = placement;

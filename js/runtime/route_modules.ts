@@ -40,7 +40,7 @@ function faultOf(exports: unknown): string | undefined {
     }
 }
 
-// The write must have seen it: the route of a fixed response loads its modules only then, and older workers must not get it.
+// The write must have seen it: older workers must not get it.
 const UNSEEN_MIDDLEWARE = 'the module hides where its middleware comes from: write import { middleware } from "dgate"';
 
 function mayBeMiddleware(instance: Instance): boolean {
@@ -167,7 +167,7 @@ export class RouteModules implements Loader {
             instance.imported().forEach(visit);
             if (instance.definition.waits && !instance.isStarted) found.add(instance);
         };
-        this.#instances.filter((instance, i) => this.#roles[i] !== Role.Library || mayBeMiddleware(instance)).forEach(visit);
+        this.#instances.forEach(visit);
         return [...found];
     }
 
@@ -256,7 +256,7 @@ export class RouteModules implements Loader {
         const loaded: Loaded[] = [];
         // Of Workers that are bound to each other, only the last one gets requests.
         const unimported = calledOf(this.#instances, (i) => i.imported()).filter((i, at, all) => !all.slice(at + 1).some((later) => later.worker?.reaches(i)));
-        const called = this.#instances.filter((instance, i) => this.#roles[i] === Role.Guard || ((this.#roles[i] === Role.Listed || mayBeMiddleware(instance)) && unimported.includes(instance)));
+        const called = this.#instances.filter((instance, i) => this.#roles[i] === Role.Guard || unimported.includes(instance));
         const libraryReads = this.#instances.some((i) => i.definition.readsBody && !called.includes(i));
         for (const instance of called) {
             const { name, isScript, readsBody } = instance.definition;
@@ -273,7 +273,6 @@ export class RouteModules implements Loader {
             }
             const given = functionsOf(exports, this.#instances.length === 1);
             if (typeof given === "string") return `${name}: ${given}`;
-            if (given.middleware === undefined && this.#roles[module] === Role.Library) continue;
             if (given.middleware !== undefined && !mayBeMiddleware(instance)) return `${name}: ${UNSEEN_MIDDLEWARE}`;
             const fault = faultOf(exports);
             for (const text of new Set(fault === undefined ? given.warnings : [...given.warnings, fault])) logLine(Level.Warn, name, text);

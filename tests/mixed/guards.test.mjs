@@ -45,3 +45,29 @@ test('an upgrade is rejected until no route would get 403', async () => {
         await node.remove();
     }
 });
+
+test('an upgrade is rejected until each response that gains a module accepts it', async () => {
+    const node = await startReleased(LAST_RELEASE, (options) => new Gateway({ workers: 1 }, options).start());
+    const routes = {
+        health: { modules: ['check'], policies: { respond: { text: 'ok' } } }, moved: { modules: ['check'], policies: { redirect: { to: '/a' } } },
+        edited: { modules: ['edit', 'app'] }, plain: { modules: ['check', 'app'] }, typo: { modules: ['typo', 'app'] },
+    };
+    try {
+        await node.module('check', 'export const requestModifier = (ctx) => ctx.request().headers.has("X-Token") || new Response(null, { status: 401 });');
+        await node.module('edit', 'export function responseModifier(ctx) { ctx.upstream().headers.set("X-Edited", "1"); }');
+        await node.module('app', 'export const requestHandler = () => new Response("app");');
+        await node.module('typo', 'const lib = Object({}); export const requestModifier = lib.check;');
+        for (const [name, fields] of Object.entries(routes)) await node.put('route', { name, paths: [`/${name}`], ...fields });
+        await install(node.dir);
+        const { status, stderr } = spawnSync(SERVER, ['--check', '-c', node.file], { cwd: node.dir, encoding: 'utf8' });
+        const lines = [...stderr.matchAll(/also runs around .* add the tag (\S+) to route (\w+)/g)];
+        assert.deepEqual([status, lines.map((line) => line[2])], [1, ['edited', 'health', 'moved']], stderr);
+        assert.match(stderr, /route default\/typo: after the upgrade, module typo does not load/);
+        for (const [, tag, name] of lines) await node.put('route', { name, paths: [`/${name}`], ...routes[name], tags: [tag] });
+        await node.module('typo', 'export function requestModifier() {}');
+        await upgrade(node);
+        assert.deepEqual([(await node.proxy('/health')).status, (await node.proxy('/edited')).headers['x-edited']], [401, '1']);
+    } finally {
+        await node.remove();
+    }
+});

@@ -5,7 +5,6 @@
 
 #include "config/model/model.h"
 #include "config/model/modules/guard_modules.h"
-#include "config/model/modules/module_middleware.h"
 #include "config/model/modules/namespace_modules.h"
 #include "config/model/routes/backends.h"
 #include "config/model/routes/fallback_route.h"
@@ -210,37 +209,19 @@ static void set_namespace_modules(struct catalog_route *r, const struct model_na
     acquire_modules(r);
 }
 
-bool catalog_route_has_middleware(const struct catalog_route *r)
-{
-    for (size_t i = 0; i < r->module_count; i++) {
-        const struct catalog_slot *slot = r->modules[i].slot;
-        if (module_middleware_is_used(catalog_slot_module(slot)) ||
-            module_middleware_is_used(catalog_canary_lookup(r->canaries, slot->name)))
-            return true;
-    }
-    return false;
-}
-
 struct catalog_route *catalog_route_early(struct catalog_route *r)
 {
-    if (r->model->modules.n == 0 && !policy_has_modules(catalog_route_policy(r)))
+    if (!policy_has_modules(catalog_route_policy(r)))
         return r;
-    const bool has_middleware = catalog_route_has_middleware(r);
-    if (r->early != NULL && r->early->has_middleware != has_middleware) {
-        catalog_route_unlink(r->early);
-        drop_early(r);
-    }
     if (r->early == NULL) {
-        struct model_route *merged = namespace_modules_merge(r->ns, r->model, has_middleware);
-        merged->is_early_view = true;
+        struct model_route *merged = namespace_modules_merge(r->ns, r->model, true);
         r->early = mem_alloc(sizeof(*r->early));
-        /* The view keeps the order of the modules, so its slots are a prefix of the route's. */
+        /* The view keeps the order of the modules, so it shares the route's slots. */
         *r->early = (struct catalog_route){.model = r->model,
                                            .merged = merged,
                                            .modules = r->modules,
                                            .module_count = merged->modules.n,
                                            .canaries = r->canaries,
-                                           .has_middleware = has_middleware,
                                            .is_policy_compiled = true};
     }
     return r->early;

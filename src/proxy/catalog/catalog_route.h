@@ -59,7 +59,6 @@ struct catalog_route {
     bool has_policy;       /* also true until policy is compiled */
     struct policy *policy; /* valid if is_policy_compiled; may be NULL */
     bool is_policy_compiled;
-    bool has_middleware;               /* only in an early view, which then lists all modules */
     bool has_logged_guard;             /* see proxy/request/proxy_guards.c */
     bool holds_responses;              /* restrictions_hold_responses() */
     uint8_t guard_checks;              /* enum catalog_route_check */
@@ -137,12 +136,8 @@ static inline const struct model_route *catalog_route_listing(const struct catal
     return r->merged != NULL ? r->merged : r->model;
 }
 
-/* Returns true if a module of a current route, or its canary, may be middleware. */
-bool catalog_route_has_middleware(const struct catalog_route *r);
-
-/* Returns a route that runs only namespace modules, guards and middleware, for early responses. Only the
- * functions about programs accept it. It is borrowed until the next update.
- * Requires a current route. */
+/* Returns a route without the modules of policies, for early responses. Only the functions about
+ * programs accept it. It is borrowed until the next update. Requires a current route. */
 struct catalog_route *catalog_route_early(struct catalog_route *r);
 
 /* Call it when the first domain of its namespace requires a client certificate, and when the last ends. */

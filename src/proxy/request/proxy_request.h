@@ -111,19 +111,21 @@ struct trusted_proxies_claims;
     X(RESPONSE_MODIFIED, module_response_apply,                                                    \
       proxy_request_has_function(r, SCRIPT_RESPONSE_MODIFIER))                                     \
     X(FINAL_RESPONSE, proxy_policy_step,                                                           \
-      policy_has(r->policy, POLICY_FINAL_RESPONSE) && !r->has_inner)                               \
+      policy_has(r->policy, POLICY_FINAL_RESPONSE) && !r->has_inner &&                             \
+          r->response.responder == PROXY_RESPONDER_UPSTREAM)                                       \
                                                                                                    \
     X(SEND_HEAD, proxy_response_send_head, true)                                                   \
-    X(RELAY, proxy_response_relay, !r->response.from_memory && !r->response.is_module_stream)      \
-    X(STREAM, module_stream_pull, r->response.is_module_stream)                                    \
-    X(SEND_BODY, proxy_response_send_body, !r->response.is_module_stream)                          \
+    X(RELAY, proxy_response_relay, r->response.source == PROXY_SOURCE_UPSTREAM)                    \
+    X(SEND_FILE, proxy_response_send_file, r->response.source == PROXY_SOURCE_FILE)                \
+    X(STREAM, module_stream_pull, r->response.source == PROXY_SOURCE_MODULE)                       \
+    X(SEND_BODY, proxy_response_send_body, r->response.source == PROXY_SOURCE_MEMORY)              \
     X(CLOSED, proxy_end_wait, true)                                                                \
                                                                                                    \
     X(BACKOFF, proxy_attempt_backoff, true)              /* then ATTEMPT */                        \
     X(AWAIT_INNER, module_next_await, true)              /* then the responseModifiers */          \
     X(HOLD_RESPONSE, early_response_hold, true)          /* then the guards */                     \
-    X(RELEASE_RESPONSE, early_response_release, true)    /* then CLOSED */                         \
-    X(MODULE_RESPONSE, proxy_response_from_module, true) /* then STREAM or SEND_BODY */            \
+    X(RELEASE_RESPONSE, early_response_release, true)    /* then the way back */                   \
+    X(MODULE_RESPONSE, proxy_response_from_module, true) /* then the way back */                   \
     X(ERROR_HANDLER, proxy_modules_error_handler, true)                                            \
     X(ERROR_HANDLED, proxy_modules_error_handled, true) /* or MODULE_RESPONSE */                   \
     X(ERROR, proxy_response_error, true)                                                           \
@@ -225,14 +227,35 @@ struct proxy_attempt {
     struct exchange_reset reset; /* the cause, if failed */
 };
 
+/* Who made the head of a response. A cached one counts as the upstream's. */
+enum proxy_responder { PROXY_RESPONDER_UPSTREAM, PROXY_RESPONDER_GATEWAY, PROXY_RESPONDER_MODULE };
+
+/* Where the body of a response comes from. A module may replace the source. */
+enum proxy_source {
+    PROXY_SOURCE_UPSTREAM, /* the attempt, or its watched events */
+    PROXY_SOURCE_MEMORY,   /* response.body */
+    PROXY_SOURCE_FILE,     /* response.file_source */
+    PROXY_SOURCE_MODULE,   /* a module's stream */
+};
+
+/* A body that a policy takes from a file. Call one of the functions at each event of the request. */
+struct proxy_file_source {
+    /* Sends what the client has space for, and at last ends the response. */
+    enum proxy_action (*send)(struct proxy_request *r, struct proxy_file_source *s);
+    /* Writes up to attempt.credit bytes to reader. Returns PROXY_NEXT at the end of the body. */
+    enum proxy_action (*read)(struct proxy_request *r, struct proxy_file_source *s,
+                              struct proxy_filter *reader);
+};
+
 /* The response to the client. */
 struct proxy_response {
     struct http_head head; /* the head to send */
-    bool buffering;        /* the upstream's body goes to buffer, for modules */
+    enum proxy_responder responder;
+    enum proxy_source source;
+    struct proxy_file_source *file_source; /* its policy owns it; may be NULL */
+    bool buffering;                        /* the upstream's body goes to buffer, for modules */
     bool over_limit;
-    bool from_memory;      /* send body instead of relaying the upstream's */
-    bool is_module_stream; /* a module streams the body */
-    bool tunnel;           /* 101 was sent */
+    bool tunnel; /* 101 was sent */
     struct buf buffer;
     struct str body;
     struct spool *spool; /* what the client has yet to read (response_spool.h); may be NULL */
@@ -287,7 +310,6 @@ struct proxy_held {
     uint16_t status;
     struct http_headers headers;
     struct str body;
-    bool has_middleware;
     uint8_t policy; /* the request's deciding_policy, while a module may still decide */
 };
 

@@ -257,6 +257,8 @@ static double number_of(const struct script_exchange *x, int what)
     case HOST_MESSAGE_IS_PROXIED:
         return (x->service != NULL && !x->has_held_response) ||
                (x->segment != NULL && !x->segment->is_last);
+    case HOST_MESSAGE_IS_HELD:
+        return x->has_held_response ? 1 : 0;
     case HOST_MESSAGE_HAS_UPSTREAM:
         return x->has_upstream ? 1 : 0;
     case HOST_MESSAGE_UPSTREAM_WHOLE:

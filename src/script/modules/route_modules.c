@@ -482,8 +482,7 @@ static enum script_module_role role_of(const struct model_route *route,
     if (guard_modules_has(route, m->name) ||
         (m->version_of != NULL && guard_modules_has(route, m->version_of)))
         return SCRIPT_MODULE_GUARD;
-    return route->is_early_view && !is_of_namespace(route, m) ? SCRIPT_MODULE_LIBRARY
-                                                              : SCRIPT_MODULE_LISTED;
+    return SCRIPT_MODULE_LISTED;
 }
 
 static void init_modules(struct route_modules *p, const struct model_route *route,

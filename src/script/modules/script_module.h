@@ -9,9 +9,8 @@ struct wasm_budget;
 
 /* As Role in js/runtime/guard.ts. */
 enum script_module_role {
-    SCRIPT_MODULE_LISTED,  /* called, unless another module imports it */
-    SCRIPT_MODULE_GUARD,   /* always called */
-    SCRIPT_MODULE_LIBRARY, /* never called */
+    SCRIPT_MODULE_LISTED, /* called, unless another module imports it */
+    SCRIPT_MODULE_GUARD,  /* always called */
 };
 
 struct script_module {

@@ -36,7 +36,6 @@ const exchange = (more) => ({
 const office = { access: { allow: ['10.0.0.0/8'] } };
 const second = (path, more, policies = office) => ({ routes: [route({ policies }), route({ name: 'second', paths: [path], ...more })] });
 const secret = (more) => ({ headers: { request: { secrets: [{ name: 'X-Token', secret: 'key', ...more }] } } });
-const transform = (side) => ({ modules: [{ name: 'dgate:transform', options: { [side]: { remove: ['a'] } } }] });
 const canary = (more) => ({ ...service('http://127.0.0.1:2'), ...own({ ...secret(more), split: { service: 't', percent: 5 } }) });
 
 // By name: the configurations that have the gap, and those that have none.
@@ -56,8 +55,6 @@ const GAPS = {
         { ...service('http://127.0.0.1:2'), ...second('/en/**', { stripPath: true, service: 't' }) },
     ]],
     secret_shared: [[canary(), { policies: secret(), ...onLlm({ auth, llm: llm() }) }], [canary({ services: ['s'] }), onLlm({ auth, llm: llm(), ...secret() })]],
-    transform_skipped: [[own({ respond: { json: { a: 1 } } }, transform('response')), { ...transform('response'), ...own({ respond: { json: { a: 1 } } }) }],
-        [own({}, transform('response')), own({ respond: { json: { a: 1 } } }, transform('request'))]],
     identity_header_passed: [[
         second('/shop/**', {}, { auth, headers: { request: { set: { 'X-Role': 'admin' } } } }),
         under({ auth: { forward: { url: 'http://127.0.0.1:1', responseHeaders: ['Authorization'] } } }, { auth: false }),

@@ -160,7 +160,12 @@ test("the guard gap checks follow a path to the site's target, unless its module
         name: 'it', hosts: ['app.test'], paths: ['/it/**'], methods: ['*'], stripPath: true, modules: ['app.test_fr'], tags: ['fallback-route:app.test'],
     })).text, /\/it\/admin.*path_bypass/);
     await gateway.admin('DELETE', '/api/v1/route/it');
-    assert.match(await apply({ folder: './www', ...pathsOf('response') }), /without the responseModifier.*transform_skipped/);
+}));
+
+test('a requestHandler cannot be listed beside an upstream, but a path with an upstream may inherit it', (t) => withSite(t, async ({ apply, get, upstream }) => {
+    assert.match(await apply({ upstream, module: './handler.js', '/files/**': './www' }, {}, 1), /has only a requestHandler, which never runs beside an upstream/);
+    await apply({ module: './handler.js', '/api/**': { upstream } });
+    assert.deepEqual([(await get('/x')).text, (await get('/api/x')).json.url], ['own', '/api/x']);
 }));
 
 test('plan finds a rewrite into a guarded path that has a module, and names the path whose target changes', async (t) => {

@@ -66,8 +66,6 @@ export const BESIDE = [
 
 // The write warns, because the author may have meant it.
 export const DOUBTFUL = [
-    ['const lib = Object({}); export const requestModifier = lib.guard;', /requestModifier is exported but has no value/],
-    ['const make = () => {}; export default { requestModifier: make(), responseModifier() {} };', /requestModifier is exported but has no value/],
     [`export const app = Object({ fetch: ${ARROW} }); ${LATER}`, /fetch is only inside app/],
     [`export const handler = ${ARROW}; ${LATER}`, /handler is not a handler/],
     [`export default [${ARROW}];`, /exports no handler/],
@@ -96,6 +94,9 @@ export const SERVICE_WORKER = `addEventListener("fetch", (event) => event.respon
 
 // The source does not reveal the fault. The trial load does, or else requests fail.
 export const FAILING = [
+    ['const lib = Object({}); export const requestModifier = lib.guard;', /requestModifier is exported but has no value/],
+    ['const make = () => {}; export default { requestModifier: make(), responseModifier() {} };', /requestModifier is exported but has no value/],
+    ['const lib = Object({}); export const responseModifier = lib.redact;', /responseModifier is exported but has no value/],
     ['const app = Object({}); export default { fetch: app.fetch };', /fetch of the default export is not a function/],
     [`export default (async () => ({ fetch${BODY} }))();`, /the default export is a promise/],
     [`const base = () => class { fetch = ${ARROW}; }; export default class extends base() {}`, /fetch is a field of the exported class/],

@@ -250,7 +250,7 @@ test('it runs after auth, as a guard, and before a fixed response', async () => 
     assert.deepEqual([await seen(`${guarded}/`), await seen(`${guarded}/`, as('ada'))], [[401, undefined], [200, '200']]);
     const source = 'export const requestModifier = () => new Response(null, { status: 400 });';
     const open = await bench.route(source, fixed);
-    assert.deepEqual([await seen(`${open}/`), await seen(`${open}/`, as('ada'))], [[401, undefined], [200, undefined]]);
+    assert.deepEqual([await seen(`${open}/`), await seen(`${open}/`, as('ada'))], [[401, undefined], [400, undefined]]);
     await bench.gateway.module(await bench.module(source), middleware(MARK));
     assert.deepEqual(await seen(`${open}/`, as('ada')), [200, '200']);
 });

@@ -38,30 +38,29 @@ const PASSING = ['pass', 'late', 'again', 'both', 'copy', 'pipe', 'read', 'repla
 const FAILED = { status: 500, body: 'module_failed', out: [] };
 
 const responders = (bench) => [
-    { isUpstream: true, result: (trail, body) => [200, `upstream ${trail} ${body}`] },
+    { result: (trail, body) => [200, `upstream ${trail} ${body}`] },
     { fields: { service: 'dead' }, result: () => [502, 'upstream_connect_failed'] },
     { fields: bench.folder, result: (_, body) => (body ? [405, 'method_not_allowed'] : [200, 'file']) },
-    { fields: { service: undefined, policies: { respond: { status: 202, text: 'fixed' } } }, isEarly: true, result: () => [202, 'fixed'] },
-    { fields: { service: undefined, policies: { redirect: { to: '/', status: 302 } } }, isEarly: true, result: () => [302, ''] },
+    { fields: { service: undefined, policies: { respond: { status: 202, text: 'fixed' } } }, result: () => [202, 'fixed'] },
+    { fields: { service: undefined, policies: { redirect: { to: '/', status: 302 } } }, result: () => [302, ''] },
     { source: 'export const requestHandler = (ctx) => new Response("handler " + ctx.request().headers.get("X-In"));', result: (trail) => [200, `handler ${trail}`] },
     { source: 'export default { fetch: async (q) => new Response(`app ${q.headers.get("X-In")} ${await q.text()}`) };', result: (trail, body) => [200, `app ${trail} ${body}`] },
     { source: 'export function requestHandler() { throw new Error("planned"); }', result: () => [500, 'module_failed'] },
 ];
 
-// A responseModifier gets only the response of an upstream, and later middleware counts as one.
+// A responseModifier gets no failure, unless later middleware has made it a response.
 function model([id, ...rest], plan, responder, trail, sent) {
     if (id === undefined) {
         const [status, body] = responder.result(trail.join(', '), sent);
-        return { status, body, out: [], isUpstream: responder.isUpstream };
+        return { status, body, out: [], isFailure: status >= 400 };
     }
     const action = plan[id];
-    const isUpstream = id[0] === 'm';
-    if (responder.isEarly && !isUpstream) return model(rest, plan, responder, trail, sent);
-    if (action === 'own') return { status: 418, body: id, out: [], isUpstream };
-    if (['throw', 'nothing', 'throwAfter'].includes(action)) return { ...FAILED, isUpstream };
-    if (action === 'replace') return { status: 201, body: id, out: [id], isUpstream };
+    const isMiddleware = id[0] === 'm';
+    if (action === 'own') return { status: 418, body: id, out: [] };
+    if (['throw', 'nothing', 'throwAfter'].includes(action)) return { ...FAILED, isFailure: !isMiddleware };
+    if (action === 'replace') return { status: 201, body: id, out: [id] };
     const inner = model(rest, plan, responder, [...trail, id], sent);
-    return isUpstream || (id[0] === 'a' && inner.isUpstream) ? { ...inner, out: [...inner.out, id], isUpstream: true } : inner;
+    return isMiddleware || (id[0] === 'a' && !inner.isFailure) ? { ...inner, out: [...inner.out, id], isFailure: false } : inner;
 }
 
 test('random chains respond like the model', async (t) => {

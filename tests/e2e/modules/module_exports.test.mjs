@@ -201,11 +201,11 @@ test('after an inconclusive trial load, the write warns of what the source shows
 
 test('what only a worker finds reaches the log and doctor, until it is corrected', async () => {
     await gateway.module('guards', 'module.exports = Object({});');
-    await gateway.module('hidden', 'import guards from "./guards"; export default { requestModifier: guards.check, responseModifier() {} };');
+    await gateway.module('hidden', 'import guards from "./guards"; export default guards.check ? { requestModifier: guards.check } : { checks: { requestModifier() {} }, responseModifier() {} };');
     assertWarning(await putRoute('hidden', ['guards', 'hidden']));
     assert.equal((await gateway.proxy('/hidden')).status, 200);
-    await gateway.logged(/requestModifier is exported but has no value.* name=hidden/);
-    assert.equal(await findingsOf('hidden'), 'module "hidden" may skip a handler: requestModifier is exported but has no value');
+    await gateway.logged(/requestModifier is only inside checks.* name=hidden/);
+    assert.equal(await findingsOf('hidden'), 'module "hidden" may skip a handler: requestModifier is only inside checks: export it itself');
     await gateway.module('guards', `module.exports = Object({ check: ${GUARD} });`);
     assert.equal((await gateway.proxy('/hidden')).status, 403);
     assert.equal(await findingsOf('hidden'), '');

@@ -42,7 +42,7 @@ test('they guard every kind of route, from the write on and until they are remov
         proxied: [200, { service: 'echo' }],
         cached: [200, { service: 'echo', policies: { cache: { ttl: '1h' } } }],
         chained: [200, { modules: ['own'] }],
-        fixed: [203, { modules: ['own'], policies: { ...locked, respond: { status: 203, text: 'fixed' } } }],
+        fixed: [203, { policies: { ...locked, respond: { status: 203, text: 'fixed' } } }],
         moved: [308, { policies: { redirect: { to: 'https://moved.test/', status: 308 } } }],
     };
     const check = async (isGuarded) => {

@@ -50,8 +50,7 @@ struct model_route *namespace_modules_merge(const struct model_namespace *ns,
     view->namespace_module_count = view->modules.n;
     for (size_t i = 0; i < guard_modules_count(r); i++)
         add(view, guard_modules_name(r, i), guard_modules_options(r, i));
-    view->is_early_view = !with_own;
-    for (size_t i = 0; (with_own || guard_modules_count(r) > 0) && i < r->modules.n; i++)
+    for (size_t i = 0; with_own && i < r->modules.n; i++)
         add(view, r->modules.v[i], json_object_get(r->module_options, r->modules.v[i]));
     return view;
 }

@@ -10,7 +10,7 @@
 const char *namespace_modules_first(const struct model_namespace *ns, const struct model_route *r);
 
 /* Returns a view of the route whose modules and module_options are the namespace's, the guards, and
- * then its own. If !with_own, its own are left out, or are only libraries for the guards. The view
+ * then its own. If !with_own, its own are left out. The view
  * borrows the rest of r, and nothing of ns, which may be NULL. */
 struct model_route *namespace_modules_merge(const struct model_namespace *ns,
                                             const struct model_route *r, bool with_own)

@@ -21,6 +21,7 @@
 #include "state/change/gaps/closed_listeners.h"
 #include "state/change/gaps/closed_routes.h"
 #include "state/change/gaps/removed_guards.h"
+#include "state/change/validate/modules/gained_modules.h"
 #include "state/commit/local_engine.h"
 #include "state/commit/store_damage.h"
 #include "state/store/store_check.h"
@@ -153,10 +154,11 @@ static bool check_upgrade(struct dry_run *r)
         !store_marker_is_of_last_release(r->config->storage_dir))
         return true;
     const bool has_none_closed = closed_routes_check_upgrade(r->store);
+    const bool gains_no_modules = gained_modules_check_upgrade(r->store);
     const bool has_open_listeners =
         r->config->proxy.trusted_proxies.n > 0 || closed_listeners_check_upgrade(r->store);
     return silent_guards_check(r->loop, r->store, r->pools.compilers) && has_none_closed &&
-           has_open_listeners;
+           gains_no_modules && has_open_listeners;
 }
 
 static void apply_resources(struct dry_run *r)

@@ -323,7 +323,8 @@ static bool on_response_body(struct proxy_request *r, const void *config, struct
 {
     (void)config;
     (void)head;
-    if (r->response.is_module_stream && r->attempt.up == NULL && cache_state_of(r) != NULL)
+    if (r->response.source == PROXY_SOURCE_MODULE && r->attempt.up == NULL &&
+        cache_state_of(r) != NULL)
         cache_storage_abandon(r);
     return true;
 }

@@ -7,7 +7,9 @@
 #include "core/codec/http/http_date.h"
 #include "proxy/policies/cache/cache_body.h"
 #include "proxy/policies/cache/cache_state.h"
+#include "proxy/request/downstream/proxy_response.h"
 #include "proxy/request/forward/proxy_attempt.h"
+#include "proxy/request/modules/module_response.h"
 #include "proxy/request/proxy_error.h"
 
 /* --- conditional requests --- */
@@ -222,25 +224,19 @@ static bool add_cache_headers(struct proxy_request *r, int64_t age)
            cache_response_add_status(r, result);
 }
 
-/* Passes the cached response to the modules, with the upstream details of the original response. */
-static enum proxy_action pass_to_modules(struct proxy_request *r, struct str body)
+/* Modules see the upstream details of the original response. */
+static bool describe_upstream(struct proxy_request *r)
 {
     const struct cache_entry *k = &cache_state_of(r)->entry;
     struct proxy_attempt *a = &r->attempt;
     struct arena *memory = &r->down->arena;
-    const struct http_head head = r->response.head;
     struct str url = {0};
     struct err e;
-    if (!http_head_copy(memory, &head, &r->response.head) ||
-        !arena_copy(memory, k->upstream, &url) || !arena_copy(memory, k->target, &a->target) ||
+    if (!arena_copy(memory, k->upstream, &url) || !arena_copy(memory, k->target, &a->target) ||
         upstream_url_parse_endpoint(memory, url, &a->module_url, &e) != ERR_OK)
-        return proxy_error_out_of_memory(r);
-    buf_finish(&r->response.buffer);
-    buf_init(&r->response.buffer, body.len);
-    (void)!buf_add(&r->response.buffer, body);
+        return false;
     a->url = &a->module_url;
-    a->ended = true;
-    return proxy_request_jump(r, PROXY_MODIFY_RESPONSE);
+    return true;
 }
 
 enum proxy_action cache_response_send(struct proxy_request *r)
@@ -271,12 +267,12 @@ enum proxy_action cache_response_send(struct proxy_request *r)
     proxy_attempt_cancel(r);
     r->attempt.failed = false;
     r->attempt.trailers = NULL;
-    if (proxy_request_has_function(r, SCRIPT_RESPONSE_MODIFIER))
-        return pass_to_modules(r, body);
-    y->from_memory = true;
     y->body = body;
-    y->file = c->copy != NULL ? c->copy->file : NULL;
-    y->variants = s.kind == RANGE_NONE && body.len > 0 ? &cache_body_variants : NULL;
-    return proxy_request_jump(r, policy_has(r->policy, POLICY_FINAL_RESPONSE) ? PROXY_FINAL_RESPONSE
-                                                                              : PROXY_SEND_HEAD);
+    if (!module_response_is_awaited(r)) {
+        y->file = c->copy != NULL ? c->copy->file : NULL;
+        y->variants = s.kind == RANGE_NONE && body.len > 0 ? &cache_body_variants : NULL;
+    } else if (!describe_upstream(r)) {
+        return proxy_error_out_of_memory(r);
+    }
+    return proxy_response_begin(r, PROXY_RESPONDER_UPSTREAM, PROXY_SOURCE_MEMORY);
 }

@@ -23,6 +23,7 @@
 #include "proxy/request/forward/proxy_headers.h"
 #include "proxy/request/modules/module_breaker.h"
 #include "proxy/request/modules/module_error_format.h"
+#include "proxy/request/modules/module_next.h"
 #include "proxy/request/modules/module_subrequest.h"
 #include "proxy/request/proxy_error.h"
 #include "proxy/request/proxy_policy.h"
@@ -62,6 +63,7 @@ struct error_pages_request {
     uint16_t status;
     char status_text[STATUS_SIZE];
     bool is_failure; /* the error is r->failure */
+    bool is_for_middleware;
     bool has_timer;
     bool timed_out;
     struct http_headers headers; /* of the error, unless it is a failure */
@@ -166,19 +168,11 @@ static bool render(const struct error_pages_request *s, struct str text,
     return error_pages_template_render(out, text, format, &values);
 }
 
-static bool build_headers(struct error_pages_request *s, struct str type, struct http_headers *ret)
+/* A page describes its own body, whatever the header rules say. */
+static bool describe_body(struct proxy_request *r, struct http_headers *headers, struct str type)
 {
-    struct proxy_request *r = s->r;
-    bool ok = false;
-    if (s->is_failure)
-        ok = proxy_response_error_headers(r, ret);
-    else if (s->step == PROXY_FINAL_RESPONSE)
-        ok = proxy_headers_response(r, &s->headers, r->response.head.version, ret);
-    else
-        ok = proxy_headers_local_response(r, s->status, &s->headers, ret);
-    if (ok)
-        (void)http_head_remove_id(ret, HTTP_HEADER_CONTENT_ENCODING);
-    return ok && http_head_set(ret, &r->down->arena, STR("Content-Type"), type);
+    (void)http_head_remove_id(headers, HTTP_HEADER_CONTENT_ENCODING);
+    return http_head_set(headers, &r->down->arena, STR("Content-Type"), type);
 }
 
 /* Leaves a failure to the proxy, which needs no memory for it. */
@@ -189,13 +183,22 @@ static enum proxy_action on_no_memory(const struct error_pages_request *s)
 
 static enum proxy_action send_body(struct error_pages_request *s, struct str type, struct str body)
 {
-    struct http_headers headers;
-    if (!build_headers(s, type, &headers))
+    struct proxy_request *r = s->r;
+    struct http_headers own = s->headers;
+    struct http_headers all;
+    if (s->is_failure && !proxy_response_error_headers(r, &own))
         return on_no_memory(s);
-    const enum proxy_action action =
-        proxy_response_send_local(s->r, s->status, &headers, type, body);
+    if (module_next_is_awaited(r)) {
+        return describe_body(r, &own, type) ? proxy_response_from_gateway(r, s->status, &own, body)
+                                            : on_no_memory(s);
+    }
+    const bool ok = s->is_failure ? proxy_headers_local_response(r, s->status, &own, &all)
+                                  : proxy_headers_response(r, &own, r->response.head.version, &all);
+    if (!ok || !describe_body(r, &all, type))
+        return on_no_memory(s);
+    const enum proxy_action action = proxy_response_send_local(r, s->status, &all, type, body);
     if (s->step == PROXY_FINAL_RESPONSE)
-        module_breaker_on_response(s->r);
+        module_breaker_on_response(r);
     return action;
 }
 
@@ -332,8 +335,9 @@ static enum proxy_action load(struct error_pages_request *s, enum source source,
 
 static bool gets_page(const struct proxy_request *r)
 {
-    return config_of(r)->is_for_all_clients ||
-           accept_prefers(&r->down->request->headers, STR("text/html"), JSON_TYPE);
+    const struct http_headers *headers =
+        module_next_is_awaited(r) ? &r->headers : &r->down->request->headers;
+    return config_of(r)->is_for_all_clients || accept_prefers(headers, STR("text/html"), JSON_TYPE);
 }
 
 /* gRPC has its own errors, and the modules that make subrequests read the original ones. */
@@ -367,13 +371,18 @@ static enum proxy_action choose(struct error_pages_request *s)
 
 static struct error_pages_request *create_state(struct proxy_request *r, uint16_t status)
 {
-    struct error_pages_request *s = proxy_policy_state_create(r, POLICY_ID_ERROR_PAGES, sizeof(*s));
+    struct error_pages_request *s = proxy_policy_state(r, POLICY_ID_ERROR_PAGES);
+    if (s != NULL)
+        finish(r, s);
+    else
+        s = proxy_policy_state_create(r, POLICY_ID_ERROR_PAGES, sizeof(*s));
     if (s == NULL)
         return NULL;
-    s->r = r;
-    s->step = r->step;
-    s->status = status;
-    s->source = SOURCE_NONE;
+    *s = (struct error_pages_request){.r = r,
+                                      .step = r->step,
+                                      .status = status,
+                                      .is_for_middleware = module_next_is_awaited(r),
+                                      .source = SOURCE_NONE};
     (void)snprintf(s->status_text, sizeof(s->status_text), "%u", (unsigned)status);
     return s;
 }
@@ -394,11 +403,8 @@ static enum proxy_action resume(struct error_pages_request *s)
 
 static enum proxy_action send_empty(struct proxy_request *r)
 {
-    struct http_headers headers;
-    if (!proxy_headers_local_response(r, r->response.head.status, &r->response.head.headers,
-                                      &headers))
-        return proxy_error_out_of_memory(r);
-    return proxy_response_send_local(r, r->response.head.status, &headers, STR(""), STR(""));
+    const struct http_headers own = r->response.head.headers;
+    return proxy_response_from_gateway(r, r->response.head.status, &own, STR(""));
 }
 
 static enum proxy_action on_error(struct proxy_request *r, const void *config)
@@ -407,8 +413,8 @@ static enum proxy_action on_error(struct proxy_request *r, const void *config)
     const bool is_failure = r->failure.status != 0;
     const uint16_t status = is_failure ? r->failure.status : r->response.head.status;
     (void)config;
-    if (s != NULL) {
-        /* A request gets one try. It may fail again while it waits. */
+    if (s != NULL && s->is_for_middleware == module_next_is_awaited(r)) {
+        /* A request gets one try, and its middleware another. It may fail again while it waits. */
         const bool is_same =
             s->step == r->step && s->is_failure == is_failure && s->status == status;
         return is_same && s->source != SOURCE_NONE ? resume(s) : conclude(s, PROXY_NEXT);

@@ -3,7 +3,6 @@
 #include "core/base/container.h"
 #include "proxy/policies/static/static_path.h"
 #include "proxy/request/downstream/replaced_response.h"
-#include "proxy/request/modules/module_breaker.h"
 #include "proxy/request/proxy_error.h"
 
 #define HEADER STR("X-Accel-Redirect")
@@ -92,10 +91,7 @@ static enum proxy_action on_lookup(struct proxy_request *r, const struct static_
         return static_lookup_reject(r, l, status);
     s->file = l->file;
     const enum proxy_action action = static_response_begin(r, s);
-    if (action != PROXY_NEXT)
-        return action;
-    module_breaker_on_response(r);
-    return static_response_send(r, s);
+    return action == PROXY_NEXT ? static_response_send(r, s) : action;
 }
 
 enum proxy_action static_accel_begin(struct proxy_request *r, const struct static_config *c,

@@ -7,6 +7,7 @@
 #include "core/io/memory_file.h"
 #include "http/bulk_transfer.h"
 #include "proxy/policies/static/static_worker.h"
+#include "proxy/request/proxy_error.h"
 #include "proxy/request/proxy_policy.h"
 
 enum {
@@ -52,6 +53,9 @@ static size_t at_most(uint64_t n, size_t max)
 static enum proxy_action fail(struct proxy_request *r, const char *why)
 {
     proxy_request_timer_clear(r);
+    if (!r->down->head_sent) /* modules are reading it */
+        return proxy_error_reject(r, PROXY_CODE_FILES_UNAVAILABLE, "cannot read the file",
+                                  str_of(why));
     log_warn("proxy", "request %.*s: aborted: cannot read the file for %.*s: %s", STR_ARG(r->id),
              STR_ARG(r->path), why);
     return proxy_request_abort(r, EXCHANGE_CANCELED);
@@ -62,18 +66,26 @@ static enum proxy_action fail_to_read(struct proxy_request *r, int error)
     return fail(r, error == ENODATA ? "it became shorter" : strerrordesc_np(error));
 }
 
-static void write_bytes(struct proxy_request *r, struct static_response_part *part, struct str data)
+static void write_bytes(struct proxy_request *r, struct static_response *s, struct str data)
 {
-    proxy_policy_write(r, r->filters, data);
-    static_response_advance(part, data.len);
+    proxy_policy_write(r, static_response_sink(r, s), data);
+    static_response_advance(s->parts, data.len);
 }
 
-static enum proxy_action await_job(struct proxy_request *r, struct static_download *d,
+/* While modules read the file, the request's timer is theirs. */
+static void clear_timer(struct proxy_request *r, const struct static_response *s)
+{
+    if (s->reader == NULL)
+        proxy_request_timer_clear(r);
+}
+
+static enum proxy_action await_job(struct proxy_request *r, struct static_response *s,
                                    enum state state)
 {
-    d->state = state;
-    proxy_request_timer_clear(r);
-    static_response_await_disk(r);
+    s->download->state = state;
+    clear_timer(r, s);
+    if (s->reader == NULL)
+        static_response_await_disk(r);
     return PROXY_SUSPEND;
 }
 
@@ -82,13 +94,13 @@ static enum proxy_action await_job(struct proxy_request *r, struct static_downlo
 static enum proxy_action start_read(struct proxy_request *r, struct static_response *s)
 {
     const struct static_response_part *part = s->parts;
-    const bool is_slow = part->offset < s->download->slow_until;
+    const bool is_slow = s->reader != NULL || part->offset < s->download->slow_until;
     if (s->job == NULL)
         s->job = static_job_create(r, s->file->queue, &s->config->site);
     static_job_read(s->job, s->file, part->offset,
                     is_slow ? at_most(part->length, STATIC_JOB_CHUNK) : part->length,
                     &static_worker_of(r->proxy)->buffers);
-    return await_job(r, s->download, READING);
+    return await_job(r, s, READING);
 }
 
 static enum proxy_action finish_read(struct proxy_request *r, struct static_response *s)
@@ -108,7 +120,7 @@ static void drop_ahead(struct proxy_request *r, struct static_response *s, size_
     if (d->ahead.len > 0)
         return;
     static_job_return_buffer(s->job);
-    proxy_request_timer_clear(r);
+    clear_timer(r, s);
 }
 
 /* Slow clients may keep half of the buffers. */
@@ -142,13 +154,13 @@ static enum proxy_action verify(struct proxy_request *r, struct static_response 
         if (found.length < wanted->length) {
             found.offset = wanted->offset;
             static_job_extend(s->job, found, at_most(wanted->length - found.length, VERIFY_STEP));
-            return await_job(r, d, VERIFYING);
+            return await_job(r, s, VERIFYING);
         }
         if (found.checksum != wanted->checksum)
             return fail(r, "it was overwritten during the download; replace files by renaming");
         found = (struct static_file_span){0};
     }
-    write_bytes(r, s->parts, d->ahead);
+    write_bytes(r, s, d->ahead);
     drop_ahead(r, s, d->ahead.len);
     return PROXY_NEXT;
 }
@@ -157,15 +169,16 @@ enum proxy_action static_download_resume(struct proxy_request *r, struct static_
 {
     struct static_download *d = s->download;
     const enum state state = d->state;
+    const bool timer_fired = r->timer_fired && s->reader == NULL;
     struct static_file_span found;
     if (state == SENDING) {
-        if (r->timer_fired && d->ahead.len > 0)
+        if (timer_fired && d->ahead.len > 0)
             end_lease(r, s);
         return PROXY_NEXT;
     }
     if (static_job_is_busy(s->job))
-        return r->timer_fired ? fail_to_read(r, ETIMEDOUT) : PROXY_SUSPEND;
-    proxy_request_timer_clear(r);
+        return timer_fired ? fail_to_read(r, ETIMEDOUT) : PROXY_SUSPEND;
+    clear_timer(r, s);
     d->state = SENDING;
     if (state == READING)
         return finish_read(r, s);
@@ -209,7 +222,7 @@ static size_t transfer(struct proxy_request *r, struct static_response *s)
 {
     struct static_response_part *part = s->parts;
     const struct str ahead = s->download->ahead;
-    if (r->filters != NULL || part->length <= STATIC_JOB_CHUNK)
+    if (static_response_sink(r, s) != NULL || part->length <= STATIC_JOB_CHUNK)
         return 0;
     const struct bulk_transfer_source from = {.fd = s->file->fd,
                                               .offset = part->offset,
@@ -228,9 +241,11 @@ static struct str next_bytes(const struct proxy_request *r, const struct static_
 {
     const struct str ahead = s->download->ahead;
     char *chunk = static_worker_of(r->proxy)->chunk;
+    const size_t max =
+        s->reader != NULL ? at_most(r->attempt.credit, STATIC_JOB_CHUNK) : STATIC_JOB_CHUNK;
     if (ahead.len > 0)
-        return str_slice(ahead, 0, at_most(ahead.len, STATIC_JOB_CHUNK));
-    const size_t n = at_most(s->parts->length, STATIC_JOB_CHUNK);
+        return str_slice(ahead, 0, at_most(ahead.len, max));
+    const size_t n = at_most(s->parts->length, max);
     return (struct str){chunk, static_file_read_cached(s->file->fd, s->parts->offset, chunk, n)};
 }
 
@@ -248,7 +263,7 @@ static enum proxy_action copy(struct proxy_request *r, struct static_response *s
         record_copy(s, data);
         if (must_wait)
             return verify(r, s, (struct static_file_span){0});
-        write_bytes(r, s->parts, data);
+        write_bytes(r, s, data);
         sent = data.len;
     }
     s->file->bytes_read += sent;
@@ -269,7 +284,7 @@ static void send_snapshot(struct proxy_request *r, struct static_response *s)
     rest = str_skip(rest, sent);
     rest.len = at_most(rest.len, at_most(exchange_send_space(r->down), STATIC_JOB_CHUNK));
     if (rest.len > 0)
-        write_bytes(r, s->parts, rest);
+        write_bytes(r, s, rest);
 }
 
 /* It waits for the disk. A full socket causes an event only if over half of the exchange's buffer is
@@ -288,13 +303,15 @@ static enum proxy_action send_file(struct proxy_request *r, struct static_respon
     const int error = static_file_read(s->file->fd, part->offset, chunk, n);
     if (error != 0)
         return fail_to_read(r, error);
-    write_bytes(r, part, (struct str){chunk, n});
+    write_bytes(r, s, (struct str){chunk, n});
     return part->length > 0 && 2 * exchange_send_space(r->down) < space ? PROXY_SUSPEND
                                                                         : PROXY_NEXT;
 }
 
 enum proxy_action static_download_step(struct proxy_request *r, struct static_response *s)
 {
+    if (s->reader != NULL)
+        return copy(r, s);
     if (s->config->uses_sendfile && exchange_takes_files(r->down) && r->filters == NULL &&
         r->grpc.kind == GRPC_NONE)
         return send_file(r, s);

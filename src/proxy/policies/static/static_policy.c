@@ -21,6 +21,7 @@
 #include "proxy/policies/static/static_types.h"
 #include "proxy/policies/static/static_worker.h"
 #include "proxy/request/client_ip.h"
+#include "proxy/request/forward/proxy_headers.h"
 #include "proxy/request/proxy_ambiguity.h"
 #include "proxy/request/proxy_error.h"
 #include "proxy/request/proxy_listener.h"
@@ -181,7 +182,7 @@ static enum proxy_action serve(struct proxy_request *r, struct static_request *s
 static bool accepts_html(const struct proxy_request *r, struct static_request *s)
 {
     const struct http_header *accept =
-        http_head_find_name(&r->down->request->headers, STR("Accept"));
+        http_head_find_name(static_response_request(r), STR("Accept"));
     s->response.varies_by_accept = true;
     return accept != NULL && str_contains(accept->value, STR("text/html"));
 }
@@ -278,7 +279,8 @@ static struct str last_segment(struct str path)
 /* A module or an auth service may have admitted the request by the spelling of its path. */
 static bool may_depend_on_spelling(const struct proxy_request *r)
 {
-    return r->subrequest != NULL || r->is_continuation || !catalog_route_is_current(r->route) ||
+    return r->subrequest != NULL || r->is_continuation || r->segment != NULL ||
+           !catalog_route_is_current(r->route) ||
            guard_settings_any((struct guard_settings){r->route->model, r->route->ns});
 }
 
@@ -305,7 +307,7 @@ static bool merge_slashes(struct proxy_request *r, struct static_request *s, str
 static enum proxy_action search(struct proxy_request *r, struct static_request *s)
 {
     const struct static_config *c = s->response.config;
-    const struct http_headers *headers = &r->down->request->headers;
+    const struct http_headers *headers = static_response_request(r);
     struct str path;
     const enum proxy_action action = rewritten_path(r, &path);
     if (action != PROXY_NEXT)
@@ -360,7 +362,7 @@ static enum proxy_action begin(struct proxy_request *r)
         return action;
     }
     struct static_request *s = state_of(r);
-    if (s == NULL)
+    if (s == NULL || (r->script != NULL && !proxy_headers_adapt_for_modules(r)))
         return proxy_error_out_of_memory(r);
     s->response.config = c;
     if (!static_lookup_init(r, &s->lookup, c))
@@ -497,7 +499,7 @@ static bool add_file_size(const struct proxy_request *r, const void *config,
     struct arena *a = &r->down->arena;
     struct str value;
     (void)config;
-    return r->failure.code != PROXY_CODE_RANGE_NOT_SATISFIABLE ||
+    return r->failure.code != PROXY_CODE_RANGE_NOT_SATISFIABLE || r->response.head_status != 416 ||
            (arena_printf(a, &value, "bytes */%" PRIu64, s->response.file->size) &&
             http_head_add(headers, a, STR("Content-Range"), value));
 }

@@ -2,16 +2,15 @@
 
 #include <inttypes.h>
 
+#include "core/base/container.h"
 #include "core/base/hash.h"
 #include "core/codec/http/byte_ranges.h"
 #include "proxy/policies/static/static_conditions.h"
 #include "proxy/policies/static/static_download.h"
 #include "proxy/policies/static/static_types.h"
 #include "proxy/request/downstream/proxy_response.h"
-#include "proxy/request/forward/proxy_headers.h"
-#include "proxy/request/forward/proxy_sticky.h"
+#include "proxy/request/modules/module_response.h"
 #include "proxy/request/proxy_error.h"
-#include "proxy/request/proxy_policy.h"
 
 enum {
     OWN_HEADERS_MAX = 12,
@@ -44,15 +43,10 @@ static bool merge(struct http_headers *list, struct arena *a, const struct http_
     return true;
 }
 
-/* Adds the headers of modules, the server and policies. The proxy adds the server's by itself only
- * on routes with a service. */
-static bool complete_headers(struct proxy_request *r, uint16_t status, struct http_headers *own,
-                             struct http_headers *ret)
+/* The proxy adds the server's headers by itself only on routes with a service. */
+static bool add_global_headers(struct proxy_request *r, struct http_headers *own)
 {
-    struct arena *a = &r->down->arena;
-    return (r->script == NULL || merge(own, a, &r->script->response_headers)) &&
-           (r->service != NULL || merge(own, a, &r->proxy->global_headers)) &&
-           proxy_headers_local_response(r, status, own, ret);
+    return r->service != NULL || merge(own, &r->down->arena, &r->proxy->global_headers);
 }
 
 static void describe_file(const struct static_response *s, uint16_t status,
@@ -135,6 +129,21 @@ static bool plan_body(struct arena *a, struct static_response *s, const struct b
     return true;
 }
 
+static enum proxy_action send_parts(struct proxy_request *r, struct static_response *s);
+
+static enum proxy_action on_send(struct proxy_request *r, struct proxy_file_source *source)
+{
+    return static_response_send(r, container_of(source, struct static_response, source));
+}
+
+static enum proxy_action on_read(struct proxy_request *r, struct proxy_file_source *source,
+                                 struct proxy_filter *reader)
+{
+    struct static_response *s = container_of(source, struct static_response, source);
+    s->reader = reader;
+    return send_parts(r, s);
+}
+
 static enum proxy_action send_head(struct proxy_request *r, struct static_response *s,
                                    uint16_t status, const struct byte_ranges *ranges)
 {
@@ -144,6 +153,7 @@ static enum proxy_action send_head(struct proxy_request *r, struct static_respon
     *head = (struct http_head){
         .status = status,
         .reason = http_head_reason(status),
+        .version = HTTP_1_1,
         .no_body = http_head_is_bodiless(r->down->request->method, status),
     };
     if (!plan_body(&r->down->arena, s, ranges, &own))
@@ -157,12 +167,14 @@ static enum proxy_action send_head(struct proxy_request *r, struct static_respon
     describe_file(s, status, &own);
     if (s->upstream_headers != NULL && !merge(&own, &r->down->arena, s->upstream_headers))
         return proxy_error_out_of_memory(r);
-    if (!complete_headers(r, status, &own, &head->headers) ||
-        (s->upstream_headers != NULL && !proxy_sticky_add_cookie(r)) ||
-        !proxy_policy_send_head(r, head))
+    if (!add_global_headers(r, &own))
         return proxy_error_out_of_memory(r);
-    r->response.status = status;
-    return PROXY_NEXT;
+    head->headers = own;
+    if (module_response_is_awaited(r)) {
+        s->source = (struct proxy_file_source){on_send, on_read};
+        r->response.file_source = &s->source;
+    }
+    return proxy_response_begin(r, PROXY_RESPONDER_GATEWAY, PROXY_SOURCE_FILE);
 }
 
 enum proxy_action static_response_begin(struct proxy_request *r, struct static_response *s)
@@ -177,7 +189,9 @@ enum proxy_action static_response_begin(struct proxy_request *r, struct static_r
     if (s->upstream_headers != NULL && !str_eq(request->method, STR("GET")) &&
         !str_eq(request->method, STR("HEAD")))
         return send_head(r, s, 200, &ranges);
-    switch (static_conditions_check(&request->headers, s->file, &range)) {
+    const struct http_headers *conditions =
+        s->upstream_headers != NULL ? &request->headers : static_response_request(r);
+    switch (static_conditions_check(conditions, s->file, &range)) {
     case STATIC_CONDITIONS_FAILED:
         return proxy_error_reject(r, PROXY_CODE_PRECONDITION_FAILED,
                                   "the file does not match the precondition", (struct str){0});
@@ -205,16 +219,14 @@ enum proxy_action static_response_redirect(struct proxy_request *r, uint16_t sta
     const struct str target = r->down->request->target;
     const struct str query = str_skip(target, str_index(target, '?', 0));
     struct http_headers own = {0};
-    struct http_headers headers;
     struct str location;
     /* A client would take what follows "//" for a host. */
     const char *guard = str_starts(path, STR("//")) ? "/." : "";
     if (!arena_printf(a, &location, "%s%.*s%s%.*s", guard, (int)path.len, path.p, suffix,
                       (int)query.len, query.p) ||
-        !http_head_add(&own, a, STR("Location"), location) ||
-        !complete_headers(r, status, &own, &headers))
+        !http_head_add(&own, a, STR("Location"), location) || !add_global_headers(r, &own))
         return proxy_error_out_of_memory(r);
-    return proxy_response_send_local(r, status, &headers, (struct str){0}, (struct str){0});
+    return proxy_response_from_gateway(r, status, &own, (struct str){0});
 }
 
 /* --- the body --- */
@@ -230,16 +242,17 @@ static enum proxy_action send_part(struct proxy_request *r, struct static_respon
                                    uint64_t *sent)
 {
     struct static_response_part *part = s->parts;
+    struct proxy_filter *sink = static_response_sink(r, s);
     enum proxy_action action = PROXY_NEXT;
     if (part->text.len > 0)
-        proxy_policy_write(r, r->filters, part->text);
+        proxy_policy_write(r, sink, part->text);
     part->text.len = 0;
     while (action == PROXY_NEXT && part->length > 0) {
-        const size_t space = exchange_send_space(r->down);
+        const size_t space = s->reader != NULL ? r->attempt.credit : exchange_send_space(r->down);
         const uint64_t from = part->offset;
         if (space == 0)
             return PROXY_SUSPEND;
-        if (*sent >= (r->filters != NULL ? STATIC_JOB_CHUNK : TURN_BYTES)) {
+        if (*sent >= (sink != NULL ? STATIC_JOB_CHUNK : TURN_BYTES)) {
             loop_schedule(r->proxy->loop, &r->wake);
             return PROXY_SUSPEND;
         }
@@ -247,7 +260,7 @@ static enum proxy_action send_part(struct proxy_request *r, struct static_respon
             action = static_download_step(r, s);
         } else {
             const size_t n = part->length < space ? (size_t)part->length : space;
-            proxy_policy_write(r, r->filters, (struct str){s->file->data + from, n});
+            proxy_policy_write(r, sink, (struct str){s->file->data + from, n});
             static_response_advance(part, n);
         }
         *sent += part->offset - from;
@@ -255,7 +268,7 @@ static enum proxy_action send_part(struct proxy_request *r, struct static_respon
     return action;
 }
 
-enum proxy_action static_response_send(struct proxy_request *r, struct static_response *s)
+static enum proxy_action send_parts(struct proxy_request *r, struct static_response *s)
 {
     enum proxy_action action = s->download != NULL ? static_download_resume(r, s) : PROXY_NEXT;
     if (action != PROXY_NEXT)
@@ -265,6 +278,14 @@ enum proxy_action static_response_send(struct proxy_request *r, struct static_re
         if (action != PROXY_NEXT)
             return action;
     }
+    return PROXY_NEXT;
+}
+
+enum proxy_action static_response_send(struct proxy_request *r, struct static_response *s)
+{
+    const enum proxy_action action = send_parts(r, s);
+    if (action != PROXY_NEXT)
+        return action;
     proxy_policy_send_end(r, NULL);
     return proxy_request_jump(r, PROXY_CLOSED);
 }

@@ -4,6 +4,7 @@
 
 #include "proxy/policies/static/static_config.h"
 #include "proxy/policies/static/static_job.h"
+#include "proxy/request/proxy_policy.h"
 
 /* A part of the body: text, and then bytes of the file. */
 struct static_response_part {
@@ -34,9 +35,24 @@ struct static_response {
     struct static_response_part *parts;
     size_t part_count;                /* that remain */
     struct static_download *download; /* NULL: the file is in memory */
+    struct proxy_file_source source;
+    struct proxy_filter *reader; /* gets the body in place of the client; may be NULL */
 };
 
-/* Sends the head, and returns PROXY_NEXT; or fails the request. */
+/* Returns the request headers that select a file and its part: those that modules have passed on. */
+static inline const struct http_headers *static_response_request(const struct proxy_request *r)
+{
+    return r->script != NULL ? &r->headers : &r->down->request->headers;
+}
+
+/* Returns the filter that gets the body, or NULL for the client. */
+static inline struct proxy_filter *static_response_sink(const struct proxy_request *r,
+                                                        const struct static_response *s)
+{
+    return s->reader != NULL ? s->reader : r->filters;
+}
+
+/* Returns PROXY_NEXT if it has sent the head. Otherwise modules get the response, or it fails. */
 enum proxy_action static_response_begin(struct proxy_request *r, struct static_response *s);
 
 /* Sends what the client has space for. Call it again at each event of the request. */

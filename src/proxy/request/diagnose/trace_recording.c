@@ -64,6 +64,7 @@ static const struct {
     [PROXY_RESPONSE_MODIFIED] = {MODULE, false, "responseModifier"},
     [PROXY_FINAL_RESPONSE] = {POLICY, false, "finalResponse"},
     [PROXY_RELAY] = {RESPONSE, false, NULL},
+    [PROXY_SEND_FILE] = {RESPONSE, false, NULL},
     [PROXY_STREAM] = {RESPONSE, false, NULL},
     [PROXY_SEND_BODY] = {RESPONSE, false, NULL},
     [PROXY_CLOSED] = {RESPONSE, false, NULL},
@@ -472,8 +473,6 @@ void trace_recording_after(struct proxy_request *r, enum proxy_step step, enum p
     if (t->response_ns != 0 || r->response.status == 0)
         return;
     t->response_ns = now_mono_ns();
-    if (step == PROXY_MODULE_RESPONSE)
-        update(t, &t->response, &r->response.head.headers, NULL);
 }
 
 /* --- lifetime --- */

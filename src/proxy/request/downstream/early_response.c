@@ -2,47 +2,42 @@
 
 #include "proxy/catalog/catalog_route.h"
 #include "proxy/request/downstream/proxy_response.h"
-#include "proxy/request/forward/proxy_headers.h"
 #include "proxy/request/forward/proxy_upload.h"
-#include "proxy/request/modules/module_breaker.h"
-#include "proxy/request/modules/module_canary.h"
+#include "proxy/request/modules/module_response.h"
 #include "proxy/request/proxy_error.h"
 
 static enum proxy_action send_now(struct proxy_request *r, uint16_t status,
                                   const struct http_headers *own, struct str body)
 {
-    struct http_headers all;
-    if (status >= 400 && body.len == 0 && policy_has(r->policy, POLICY_ERROR_PAGE)) {
+    /* A page precedes middleware, and follows handlers. */
+    if (status >= 400 && body.len == 0 && policy_has(r->policy, POLICY_ERROR_PAGE) &&
+        (!module_response_is_awaited(r) || proxy_request_has_middleware(r))) {
         r->response.head = (struct http_head){.status = status, .headers = *own};
-        r->response.status = status;
+        r->response.responder = PROXY_RESPONDER_GATEWAY;
         return proxy_request_jump(r, PROXY_ERROR_PAGE);
     }
-    if (!proxy_headers_local_response(r, status, own, &all))
-        return proxy_error_out_of_memory(r);
-    return proxy_response_send_local(r, status, &all, (struct str){0}, body);
+    return proxy_response_from_gateway(r, status, own, body);
 }
 
 enum proxy_action early_response_send(struct proxy_request *r, uint16_t status,
                                       const struct http_headers *headers, struct str body)
 {
-    if (r->step != PROXY_EARLY_RESPONSE)
-        return send_now(r, status, headers, body);
-    const bool has_middleware = catalog_route_has_middleware(r->route);
-    if (!has_middleware && r->route->merged == NULL && !r->route->holds_responses)
+    if (r->step != PROXY_EARLY_RESPONSE ||
+        (r->route->module_count == 0 && !r->route->holds_responses))
         return send_now(r, status, headers, body);
     r->held = arena_alloc(&r->down->arena, sizeof(*r->held));
     if (r->held == NULL)
         return proxy_error_out_of_memory(r);
-    *r->held = (struct proxy_held){
-        .status = status, .headers = *headers, .body = body, .has_middleware = has_middleware};
+    *r->held = (struct proxy_held){.status = status, .headers = *headers, .body = body};
     return proxy_request_jump(r, PROXY_HOLD_RESPONSE);
 }
 
 enum proxy_action early_response_send_upgrade(struct proxy_request *r, uint16_t status,
                                               const struct http_headers *headers)
 {
-    return r->route->holds_responses ? send_now(r, status, headers, (struct str){0})
-                                     : early_response_send(r, status, headers, (struct str){0});
+    return r->route->holds_responses || r->route->model->modules.n > 0
+               ? send_now(r, status, headers, (struct str){0})
+               : early_response_send(r, status, headers, (struct str){0});
 }
 
 enum proxy_action early_response_hold(struct proxy_request *r)
@@ -59,19 +54,7 @@ enum proxy_action early_response_hold(struct proxy_request *r)
 enum proxy_action early_response_release(struct proxy_request *r)
 {
     const struct proxy_held *held = r->held;
-    const struct http_headers *set = r->script != NULL ? &r->script->response_headers : NULL;
-    struct http_headers all = held->headers;
-    for (uint32_t i = 0; set != NULL && i < set->n; i++) {
-        if (http_head_find_name(&held->headers, set->v[i].name) == NULL &&
-            !http_head_add(&all, &r->down->arena, set->v[i].name, set->v[i].value))
-            return proxy_error_out_of_memory(r);
-    }
     proxy_request_timer_clear(r);
     r->deciding_policy = held->policy;
-    const enum proxy_action action = send_now(r, held->status, &all, held->body);
-    if (r->modules != NULL)
-        module_breaker_on_response(r);
-    if (r->canary != NULL)
-        module_canary_on_response(r);
-    return action;
+    return send_now(r, held->status, &held->headers, held->body);
 }

@@ -23,6 +23,7 @@
 #include "proxy/request/modules/module_events.h"
 #include "proxy/request/modules/module_next.h"
 #include "proxy/request/modules/module_reject.h"
+#include "proxy/request/modules/module_response.h"
 #include "proxy/request/modules/module_websocket.h"
 #include "proxy/request/modules/proxy_modules.h"
 #include "proxy/request/proxy_error.h"
@@ -95,23 +96,101 @@ static void open_tunnel(struct proxy_request *r)
         module_websocket_open(r);
 }
 
+/* Sends 100 Continue before the response head if the module streams the request body and the client
+ * still withholds it. */
+static void send_continue(struct proxy_request *r)
+{
+    static const struct http_head interim = {.status = 100, .no_body = true};
+    if (r->response.source != PROXY_SOURCE_MODULE || !r->flow.feeds_request || r->upload.may_send)
+        return;
+    r->upload.may_send = true;
+    exchange_send_info(r->down, &interim);
+}
+
+/* Adds the challenge that RFC 9110 section 15.5.2 requires in a 401. Some clients fail without
+ * it. */
+static bool add_challenge(struct proxy_request *r, uint16_t status, struct http_headers *headers)
+{
+    const struct str name = STR("WWW-Authenticate");
+    return status != 401 || http_head_find_name(headers, name) != NULL ||
+           http_head_add(headers, &r->down->arena, name, STR("Bearer realm=\"dgate\""));
+}
+
+static bool complete_headers(struct proxy_request *r, const struct http_headers *received)
+{
+    struct http_head *head = &r->response.head;
+    if (r->response.responder != PROXY_RESPONDER_MODULE) {
+        return proxy_headers_response(r, received, head->version, &head->headers) &&
+               proxy_grpc_rewrite_response(r, head);
+    }
+    struct http_headers own = *received;
+    send_continue(r);
+    return add_challenge(r, head->status, &own) &&
+           (r->script->response_sent /* then own has those of ctx.response() */
+                ? proxy_headers_local_response(r, head->status, &own, &head->headers)
+                : proxy_headers_response(r, &own, head->version, &head->headers));
+}
+
 enum proxy_action proxy_response_send_head(struct proxy_request *r)
 {
     struct proxy_response *response = &r->response;
     const struct http_headers received = response->head.headers;
-    if (!proxy_headers_response(r, &received, response->head.version, &response->head.headers) ||
-        !proxy_grpc_rewrite_response(r, &response->head))
-        return proxy_error_out_of_memory(r);
-    if (!proxy_sticky_add_cookie(r) || !proxy_policy_send_head(r, &response->head))
+    if (!complete_headers(r, &received) || !proxy_sticky_add_cookie(r) ||
+        !proxy_policy_send_head(r, &response->head))
         return proxy_error_out_of_memory(r);
     response->status = r->segment != NULL ? module_next_status(r) : response->head.status;
     module_breaker_on_response(r);
-    if (r->service_model != NULL && !r->has_inner &&
-        (r->service_model->buffering & MODEL_BUFFERING_RESPONSES) != 0)
+    if (r->canary != NULL && response->responder == PROXY_RESPONDER_MODULE)
+        module_canary_on_response(r);
+    if (r->service_model != NULL &&
+        (r->service_model->buffering & MODEL_BUFFERING_RESPONSES) != 0 && !r->has_inner &&
+        response->responder == PROXY_RESPONDER_UPSTREAM)
         response_spool_begin(r, &received);
     if (response->status == 101)
         open_tunnel(r);
     return PROXY_NEXT;
+}
+
+enum proxy_action proxy_response_begin(struct proxy_request *r, enum proxy_responder responder,
+                                       enum proxy_source source)
+{
+    r->response.responder = responder;
+    r->response.source = source;
+    if (responder != PROXY_RESPONDER_MODULE && module_response_is_awaited(r))
+        return module_response_offer(r);
+    if (source == PROXY_SOURCE_FILE)
+        return proxy_response_send_head(r);
+    const bool may_be_replaced =
+        responder == PROXY_RESPONDER_UPSTREAM && policy_has(r->policy, POLICY_FINAL_RESPONSE);
+    return proxy_request_jump(r, may_be_replaced ? PROXY_FINAL_RESPONSE : PROXY_SEND_HEAD);
+}
+
+static void set_head(struct proxy_request *r, uint16_t status, const struct http_headers *own,
+                     struct str body)
+{
+    r->response.head = (struct http_head){.status = status,
+                                          .reason = http_head_reason(status),
+                                          .version = HTTP_1_1,
+                                          .headers = *own,
+                                          .content_length = (int64_t)body.len,
+                                          .no_body = http_head_is_bodiless(r->method, status)};
+    r->response.body = body;
+}
+
+enum proxy_action proxy_response_from_gateway(struct proxy_request *r, uint16_t status,
+                                              const struct http_headers *own, struct str body)
+{
+    struct http_headers all;
+    if (module_response_is_awaited(r)) {
+        set_head(r, status, own, body);
+        return proxy_response_begin(r, PROXY_RESPONDER_GATEWAY, PROXY_SOURCE_MEMORY);
+    }
+    r->response.head.status = status;
+    r->response.responder = PROXY_RESPONDER_GATEWAY;
+    if (r->script != NULL ? !proxy_headers_response(r, own, HTTP_1_1, &all)
+                          : !proxy_headers_local_response(r, status, own, &all))
+        return proxy_error_out_of_memory(r);
+    return proxy_response_send_local(r, status, &all, (struct str){0}, body);
 }
 
 enum proxy_action proxy_response_relay(struct proxy_request *r)
@@ -137,59 +216,35 @@ enum proxy_action proxy_response_relay(struct proxy_request *r)
     return PROXY_SUSPEND;
 }
 
-/* Sends 100 Continue before the response head if the module streams the request body and the client
- * still withholds it. */
-static void send_continue(struct proxy_request *r)
-{
-    static const struct http_head interim = {.status = 100, .no_body = true};
-    if (!r->response.is_module_stream || !r->flow.feeds_request || r->upload.may_send)
-        return;
-    r->upload.may_send = true;
-    exchange_send_info(r->down, &interim);
-}
-
-/* Adds the challenge that RFC 9110 section 15.5.2 requires in a 401. Some clients fail without
- * it. */
-static bool add_challenge(struct proxy_request *r, uint16_t status, struct http_headers *headers)
-{
-    const struct str name = STR("WWW-Authenticate");
-    return status != 401 || http_head_find_name(headers, name) != NULL ||
-           http_head_add(headers, &r->down->arena, name, STR("Bearer realm=\"dgate\""));
-}
-
 enum proxy_action proxy_response_from_module(struct proxy_request *r)
 {
-    struct proxy_response *response = &r->response;
+    struct script_exchange *x = &r->modules->x;
     proxy_request_timer_clear(r);
     proxy_attempt_cancel(r);
-    struct http_headers headers;
-    response->file = NULL;
-    if (r->modules->x.response_status == 101 && module_websocket_has_client(r)) {
-        const enum proxy_action action = module_websocket_accept(r, r->modules->x.response_headers);
+    r->attempt.trailers = NULL;
+    r->response.file = NULL;
+    r->response.file_source = NULL;
+    r->response.variants = NULL;
+    if (module_response_is_passed_up(r))
+        return module_response_offer_own(r);
+    if (x->response_status == 101 && module_websocket_has_client(r)) {
+        const enum proxy_action action = module_websocket_accept(r, x->response_headers);
         if (action != PROXY_NEXT)
             return action;
+        r->response.source = PROXY_SOURCE_UPSTREAM; /* step RELAY serves the connection */
     } else if (!proxy_modules_build_response(r)) {
         const struct proxy_failure f = {.code = PROXY_CODE_MODULE_INVALID_RESPONSE,
                                         .message = "module produced an invalid response",
                                         .skip_error_handler = true};
         return module_error_fail(r, &f);
     }
-    if (!add_challenge(r, response->head.status, &response->head.headers) ||
-        !proxy_headers_local_response(r, response->head.status, &response->head.headers, &headers))
-        return proxy_error_out_of_memory(r);
-    response->head.headers = headers;
-    send_continue(r);
-    if (!proxy_sticky_add_cookie(r) || !proxy_policy_send_head(r, &response->head))
-        return proxy_error_out_of_memory(r);
-    response->status = response->head.status;
-    module_breaker_on_response(r);
-    if (r->canary != NULL)
-        module_canary_on_response(r);
-    if (response->status == 101) {
-        open_tunnel(r);
-        return proxy_request_jump(r, PROXY_RELAY);
-    }
-    return proxy_request_jump(r, response->is_module_stream ? PROXY_STREAM : PROXY_SEND_BODY);
+    x->response_sent = true;
+    return proxy_response_begin(r, PROXY_RESPONDER_MODULE, r->response.source);
+}
+
+enum proxy_action proxy_response_send_file(struct proxy_request *r)
+{
+    return r->response.file_source->send(r, r->response.file_source);
 }
 
 enum proxy_action proxy_response_send_body(struct proxy_request *r)
@@ -208,7 +263,7 @@ enum proxy_action proxy_response_send_body(struct proxy_request *r)
         proxy_grpc_send(r, str_slice(response->body, response->sent, response->sent + n));
         response->sent += n;
     }
-    proxy_grpc_end(r, response->from_memory ? r->attempt.trailers : NULL);
+    proxy_grpc_end(r, r->attempt.trailers);
     return PROXY_NEXT;
 }
 
@@ -251,14 +306,6 @@ static bool add_failure_headers(struct proxy_request *r, struct http_headers *ow
                                       http_head_add(own, a, STR("Retry-After"), seconds)));
 }
 
-/* Builds the headers of an error response. Policies and global headers may replace any of them. */
-static bool error_headers(struct proxy_request *r, struct http_headers own,
-                          struct http_headers *ret)
-{
-    return add_failure_headers(r, &own) &&
-           proxy_headers_local_response(r, r->failure.status, &own, ret);
-}
-
 /* Some Gateway API clients parse the empty body of a response to HEAD if its type is JSON. */
 static struct str error_type(const struct proxy_request *r)
 {
@@ -271,9 +318,9 @@ static struct str error_type(const struct proxy_request *r)
 
 bool proxy_response_error_headers(struct proxy_request *r, struct http_headers *ret)
 {
-    struct http_headers own = {0};
-    return (r->failure.rejection == NULL || module_reject_complete(r, &own, NULL)) &&
-           error_headers(r, own, ret);
+    *ret = (struct http_headers){0};
+    return (r->failure.rejection == NULL || module_reject_complete(r, ret, NULL)) &&
+           add_failure_headers(r, ret);
 }
 
 /* Messages come from the gateway and the ID is a token, so nothing needs escaping. */
@@ -290,59 +337,22 @@ static struct str format_error(const struct proxy_request *r, char body[ERROR_MA
     return (struct str){body, (size_t)n};
 }
 
-/* Makes r->failure the head and buffer of r->response, before policies add their headers. Returns
- * false at the arena's limit. */
-static bool buffer_error(struct proxy_request *r)
-{
-    struct http_head *head = &r->response.head;
-    const uint16_t status = r->failure.status;
-    char plain[ERROR_MAX];
-    struct str body;
-    *head = (struct http_head){.status = status,
-                               .reason = http_head_reason(status),
-                               .version = HTTP_1_1,
-                               .no_body = http_head_is_bodiless(r->method, status)};
-    buf_finish(&r->response.buffer);
-    const bool is_formatted = module_error_format_render(r, &head->headers, &body);
-    if (!is_formatted)
-        body = format_error(r, plain);
-    if ((r->failure.rejection != NULL &&
-         !module_reject_complete(r, &head->headers, is_formatted ? NULL : &body)) ||
-        !add_failure_headers(r, &head->headers))
-        return false;
-    if (r->grpc.kind != GRPC_NONE)
-        return proxy_grpc_describe_failure(r, head);
-    head->content_length = (int64_t)body.len;
-    buf_init(&r->response.buffer, body.len);
-    return (head->no_body || buf_add(&r->response.buffer, body)) &&
-           (http_head_find(&head->headers, HTTP_HEADER_CONTENT_TYPE) != NULL ||
-            http_head_add(&head->headers, &r->down->arena, STR("Content-Type"), error_type(r)));
-}
-
-/* The waiting middleware gets the failure as a response. */
-static enum proxy_action fail_to_middleware(struct proxy_request *r)
-{
-    r->modules->next->is_awaited = false;
-    if (r->failure.code == PROXY_CODE_CREDENTIAL_REVOKED) /* no further call may have that caller */
-        return PROXY_NEXT;
-    if (!buffer_error(r))
-        return proxy_error_out_of_memory(r);
-    r->attempt.head = NULL;
-    r->attempt.ended = true;
-    r->attempt.trailers = NULL;
-    return proxy_request_jump(r, PROXY_MODIFY_RESPONSE);
-}
-
 enum proxy_action proxy_response_error(struct proxy_request *r)
 {
     const struct proxy_failure *f = &r->failure;
     assert(f->status >= 400 && proxy_error_code(f)[0] != '\0' && f->message != NULL);
     proxy_request_timer_clear(r);
     proxy_attempt_cancel(r);
+    r->response.file_source = NULL;
     if (r->down->head_sent)
         return proxy_request_abort(r, EXCHANGE_CANCELED);
-    if (module_next_is_awaited(r))
-        return fail_to_middleware(r);
+    if (module_next_is_awaited(r)) {
+        if (f->code == PROXY_CODE_CREDENTIAL_REVOKED) /* no further call may have that caller */
+            r->modules->next->is_awaited = false;
+        /* Middleware that has stopped waiting needs no page. */
+        return f->code == PROXY_CODE_UPSTREAM_CANCELED ? proxy_request_jump(r, PROXY_SEND_ERROR)
+                                                       : PROXY_NEXT;
+    }
     if (r->is_continuation && module_continuation_rejects(r))
         return proxy_request_abort(r,
                                    r->attempt.failed ? r->attempt.reset.code : EXCHANGE_CANCELED);
@@ -350,22 +360,44 @@ enum proxy_action proxy_response_error(struct proxy_request *r)
     return PROXY_NEXT;
 }
 
+/* Middleware gets a failure as a response. */
+static enum proxy_action begin_error(struct proxy_request *r, const struct http_headers *own,
+                                     struct str body)
+{
+    struct http_head *head = &r->response.head;
+    const bool is_grpc = r->grpc.kind != GRPC_NONE;
+    set_head(r, r->failure.status, own, is_grpc ? (struct str){0} : body);
+    const bool ok = is_grpc ? proxy_grpc_describe_failure(r, head)
+                            : http_head_find(own, HTTP_HEADER_CONTENT_TYPE) != NULL ||
+                                  http_head_add(&head->headers, &r->down->arena,
+                                                STR("Content-Type"), error_type(r));
+    if (ok)
+        return proxy_response_begin(r, PROXY_RESPONDER_GATEWAY, PROXY_SOURCE_MEMORY);
+    r->modules->next->is_awaited = false;
+    return proxy_error_out_of_memory(r);
+}
+
 enum proxy_action proxy_response_send_error(struct proxy_request *r)
 {
     const struct proxy_failure *f = &r->failure;
     struct http_headers headers;
     struct http_headers own = {0};
-    struct str formatted;
-    const bool is_formatted = module_error_format_render(r, &own, &formatted);
-    if (f->rejection != NULL && !module_reject_complete(r, &own, is_formatted ? NULL : &formatted))
+    struct str body;
+    char plain[ERROR_MAX];
+    const bool is_formatted = module_error_format_render(r, &own, &body);
+    const bool is_plain = !is_formatted && f->rejection == NULL;
+    if (is_plain)
+        body = format_error(r, plain);
+    if (f->rejection != NULL && !module_reject_complete(r, &own, is_formatted ? NULL : &body))
         return proxy_error_out_of_memory(r);
-    if (!error_headers(r, own, &headers))
+    const bool has_headers = add_failure_headers(r, &own);
+    if (module_next_is_awaited(r))
+        return begin_error(r, &own, body);
+    /* Policies and global headers may replace any of them. */
+    if (!has_headers || !proxy_headers_local_response(r, f->status, &own, &headers))
         headers = (struct http_headers){0};
     if (proxy_grpc_fail(r, &headers))
         return proxy_request_jump(r, PROXY_CLOSED);
-    if (is_formatted || f->rejection != NULL)
-        return proxy_response_send_local(r, f->status, &headers, STR("application/json"),
-                                         formatted);
-    char body[ERROR_MAX];
-    return proxy_response_send_local(r, f->status, &headers, error_type(r), format_error(r, body));
+    return proxy_response_send_local(r, f->status, &headers,
+                                     is_plain ? error_type(r) : STR("application/json"), body);
 }

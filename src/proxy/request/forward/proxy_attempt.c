@@ -98,13 +98,15 @@ void proxy_attempt_grant(struct proxy_request *r, size_t window)
         return;
     size_t n = want - a->credit;
     a->credit = want;
-    exchange_grant(a->up, n);
+    if (a->up != NULL)
+        exchange_grant(a->up, n);
+    else /* a file takes the upstream's place: see modules/module_file.h */
+        loop_schedule(r->proxy->loop, &r->wake);
 }
 
 void proxy_attempt_pull(struct proxy_request *r)
 {
-    struct proxy_attempt *a = &r->attempt;
-    if (a->up != NULL && !a->ended)
+    if (proxy_attempt_has_more(r))
         proxy_attempt_grant(r, proxy_policy_send_space(r));
 }
 

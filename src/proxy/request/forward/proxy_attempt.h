@@ -21,6 +21,12 @@ void proxy_attempt_on_done(struct proxy_request *r);
  * maxResponseBody. */
 bool proxy_attempt_receive(struct proxy_request *r, size_t n) __attribute__((warn_unused_result));
 
+/* Returns true if credit brings more of the body, from the upstream or from a file in its place. */
+static inline bool proxy_attempt_has_more(const struct proxy_request *r)
+{
+    return (r->attempt.up != NULL || r->response.file_source != NULL) && !r->attempt.ended;
+}
+
 /* Grant the upstream flow-control credit: _grant up to a total of window, _pull up to the client's
  * send window. */
 void proxy_attempt_grant(struct proxy_request *r, size_t window);

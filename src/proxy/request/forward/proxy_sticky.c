@@ -56,6 +56,8 @@ bool proxy_sticky_set(struct proxy_request *r)
     struct str cookie = {0};
     if (r->script != NULL && r->script->chosen_position != 0) /* that next() has set the cookie */
         return true;
+    if (r->response.responder == PROXY_RESPONDER_GATEWAY && !r->attempt.started)
+        return true;
     if (r->attempt.balancer.selected && r->attempt.head != NULL)
         record_endpoint(r, &change);
     if (r->backend != 0 && !proxy_affinity_record(r, &change, &left))

@@ -35,7 +35,7 @@ struct first_event {
 
 static struct str held(const struct proxy_response *response)
 {
-    return response->from_memory ? response->body : buf_str(&response->buffer);
+    return response->source == PROXY_SOURCE_MEMORY ? response->body : buf_str(&response->buffer);
 }
 
 static bool is_bodiless(const struct proxy_request *r)
@@ -45,7 +45,7 @@ static bool is_bodiless(const struct proxy_request *r)
 
 static bool is_complete(const struct proxy_request *r)
 {
-    return r->response.from_memory || r->attempt.ended || is_bodiless(r);
+    return r->response.source == PROXY_SOURCE_MEMORY || r->attempt.ended || is_bodiless(r);
 }
 
 static size_t size_max(const struct first_event *f)
@@ -81,7 +81,7 @@ static bool begin(struct proxy_request *r)
     first_event_finish(r->modules->opening);
     r->modules->opening = f;
     r->response.buffering = true;
-    if (!r->response.from_memory) {
+    if (r->response.source != PROXY_SOURCE_MEMORY) {
         buf_finish(&r->response.buffer);
         buf_init(&r->response.buffer, BUFFER_MAX);
     }

@@ -134,7 +134,8 @@ bool module_events_begin(struct proxy_request *r)
     if (response->head.no_body || response->head.ends_message || response->head.status == 101)
         return true;
     /* first_event_await() may have read the start. */
-    const struct str body = response->from_memory ? response->body : buf_str(&response->buffer);
+    const struct str body =
+        response->source == PROXY_SOURCE_MEMORY ? response->body : buf_str(&response->buffer);
     const size_t max = w->watch.event_max + SECRET_MASK_ESCAPE_MAX * w->watch.secret.len +
                        body.len + 2 * (size_t)PROXY_WINDOW;
     buf_init(&w->coded, max);
@@ -143,8 +144,8 @@ bool module_events_begin(struct proxy_request *r)
     buf_init(&w->text, max);
     buf_init(&w->last, LAST_EVENT_MAX);
     choose_format(r, w, &response->head);
-    w->is_in_memory = response->from_memory;
-    response->from_memory = false;
+    w->is_in_memory = response->source == PROXY_SOURCE_MEMORY;
+    response->source = PROXY_SOURCE_UPSTREAM;
     r->flow.is_watched = true;
     module_buffer_release_request(r);
     module_events_data(r, body);

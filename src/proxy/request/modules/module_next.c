@@ -34,14 +34,18 @@ bool module_next_prepare(struct proxy_request *r)
 
 /* --- the outer request --- */
 
-/* Returns true if the request can go on by itself: the response is the upstream's, or a failure. */
-static bool has_only_upstream(const struct proxy_request *r)
+/* Returns true if the request can go on by itself. A response that replaces the upstream's would
+ * have to close its connection first, and a folder takes the method from the received head. */
+static bool needs_no_inner(const struct proxy_request *r)
 {
     const struct script_segment *next = r->segment + 1;
     struct str detail;
-    return next->is_last && next->functions == 0 && r->service != NULL && r->held == NULL &&
-           !policy_has(r->policy, POLICY_CONTENT) && !policy_has(r->policy, POLICY_ERROR_PAGE) &&
+    if (!next->is_last || next->functions != 0)
+        return false;
+    const bool has_content = policy_has(r->policy, POLICY_CONTENT);
+    return (r->held != NULL || r->service != NULL || has_content) &&
            !policy_has(r->policy, POLICY_FINAL_RESPONSE) &&
+           (!has_content || str_eq(r->method, r->down->request->method)) &&
            !module_bypass_is_found(r, r->script->path, &detail);
 }
 
@@ -70,8 +74,8 @@ enum proxy_action module_next_begin(struct proxy_request *r)
     static char none[] = "";
     static const struct model_service no_service = {.ns = none, .name = none};
     r->modules->next->is_awaited = r->segment->has_middleware;
-    if (!r->flow.upstream_abandoned && has_only_upstream(r))
-        return PROXY_NEXT;
+    if (!r->flow.upstream_abandoned && needs_no_inner(r))
+        return r->held != NULL ? proxy_request_jump(r, PROXY_RELEASE_RESPONSE) : PROXY_NEXT;
     r->has_inner = true;
     r->attempt.url = &r->attempt.module_url;
     if (r->service_model == NULL)

@@ -1,7 +1,7 @@
 /* Next segment: what follows middleware (docs/internals/design/module-api.md).
  *
- * A request runs one segment of its route's modules, with at most one middleware. If only an
- * upstream follows, the same request goes on to it. Anything else runs as the inner request: a
+ * A request runs one segment of its route's modules, with at most one middleware. If no
+ * module follows, the same request goes on to its target. Further modules run as the inner request: a
  * nested one, which takes the place of the upstream. Either way, the middleware gets the result in
  * the response phase. Further calls of next() are nested requests too, made like a fetch(). */
 #ifndef PROXY_REQUEST_MODULES_MODULE_NEXT_H

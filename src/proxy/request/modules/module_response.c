@@ -31,6 +31,47 @@ static bool is_partial_content(const struct http_head *head)
            !str_to_u64(str_skip(range, slash + 1), INT64_MAX, &size) || last + 1 != size;
 }
 
+enum proxy_action module_response_offer(struct proxy_request *r)
+{
+    struct proxy_response *response = &r->response;
+    const struct http_head head = response->head;
+    const bool is_file = response->source == PROXY_SOURCE_FILE;
+    const struct str body = is_file || head.no_body ? (struct str){0} : response->body;
+    if (r->segment != NULL) /* so that the lack of memory is not offered in turn */
+        r->modules->next->is_awaited = false;
+    if (!http_head_copy(&r->down->arena, &head, &response->head))
+        return proxy_error_out_of_memory(r);
+    buf_finish(&response->buffer);
+    buf_init(&response->buffer, body.len);
+    (void)!buf_add(&response->buffer, body);
+    response->buffering = false;
+    if (response->responder != PROXY_RESPONDER_UPSTREAM)
+        r->attempt.head = NULL;
+    r->attempt.ended = !is_file;
+    r->attempt.trailers = NULL;
+    return proxy_request_jump(r, is_file && module_buffer_wants_response(r)
+                                     ? PROXY_BUFFER_RESPONSE
+                                     : PROXY_MODIFY_RESPONSE);
+}
+
+/* The first responseModifier takes the headers and the body: see script/runs/script_handover.h. */
+enum proxy_action module_response_offer_own(struct proxy_request *r)
+{
+    struct script_exchange *x = &r->modules->x;
+    struct proxy_response *response = &r->response;
+    x->response_sent = true;
+    x->response_status = x->response_status != 0 ? x->response_status : 200;
+    response->head =
+        (struct http_head){.status = x->response_status,
+                           .reason = http_head_reason(x->response_status),
+                           .version = HTTP_1_1,
+                           .no_body = module_bodies_is_bodiless(r, x->response_status)};
+    response->body = (struct str){0};
+    response->responder = PROXY_RESPONDER_MODULE;
+    response->source = PROXY_SOURCE_MEMORY;
+    return module_response_offer(r);
+}
+
 enum proxy_action module_response_begin(struct proxy_request *r)
 {
     struct script_exchange *x = &r->modules->x;
@@ -106,11 +147,12 @@ static bool apply_changes(struct proxy_request *r)
     } else if (x->upstream_body.bodiless && x->upstream_body.was_read) {
         response->head.content_length = HTTP_LENGTH_UNKNOWN; /* GET may produce a different body */
     }
-    response->from_memory = x->upstream_body.replaced || x->upstream_body.buffered;
+    if (x->upstream_body.replaced || x->upstream_body.buffered ||
+        (response->source == PROXY_SOURCE_FILE && response->head.no_body))
+        response->source = PROXY_SOURCE_MEMORY;
     response->body = module_bodies_retain(r->modules, SCRIPT_UPSTREAM_BODY, &x->upstream_body);
     if (x->streams_body) {
-        response->is_module_stream = !response->head.no_body;
-        response->from_memory = response->head.no_body;
+        response->source = response->head.no_body ? PROXY_SOURCE_MEMORY : PROXY_SOURCE_MODULE;
         response->head.content_length = response->head.no_body ? -1 : x->stream_length;
     }
     return true;
@@ -192,6 +234,15 @@ static bool is_independent(const struct proxy_request *r)
                             : x->upstream_body.replaced || x->upstream_body.buffered);
 }
 
+/* Returns true for an error of respond that handlers have left without a body. */
+static bool needs_page(const struct proxy_request *r)
+{
+    const struct proxy_response *response = &r->response;
+    return response->responder == PROXY_RESPONDER_GATEWAY && response->head.status >= 400 &&
+           response->source == PROXY_SOURCE_MEMORY && response->head.content_length == 0 &&
+           !proxy_request_has_middleware(r) && policy_has(r->policy, POLICY_ERROR_PAGE);
+}
+
 enum proxy_action module_response_apply(struct proxy_request *r)
 {
     const struct proxy_modules *m = r->modules;
@@ -208,6 +259,7 @@ enum proxy_action module_response_apply(struct proxy_request *r)
     r->modules->x.has_upstream = false;
     if (m->outcome.status != SCRIPT_OK) {
         proxy_attempt_cancel(r);
+        r->deciding_policy = 0; /* the failure is not that of the policy that has responded */
         return proxy_request_has_middleware(r)
                    ? module_call_failed(r, PROXY_CODE_MODULE_FAILED, "module failed")
                    : module_call_failed(r, PROXY_CODE_RESPONSE_MODIFIER_FAILED,
@@ -219,7 +271,8 @@ enum proxy_action module_response_apply(struct proxy_request *r)
         return module_reject_or_respond(r);
     if (m->websocket != NULL && m->x.upstream_status == 101)
         return apply_websocket(r);
-    if (r->attempt.failed && !is_independent(r)) {
+    if (r->attempt.failed && r->response.responder == PROXY_RESPONDER_UPSTREAM &&
+        !is_independent(r)) {
         proxy_request_count(r, PROXY_COUNTER_UPSTREAM_ERRORS);
         return proxy_attempt_raise(r);
     }
@@ -230,9 +283,12 @@ enum proxy_action module_response_apply(struct proxy_request *r)
                                          "module produced an invalid response", problem);
     }
     const bool is_watched = m->x.watch.members.len > 0;
-    if (r->response.from_memory || (r->response.is_module_stream && !r->flow.feeds_upstream))
+    const enum proxy_source source = r->response.source;
+    if (needs_page(r))
+        return proxy_request_jump(r, PROXY_ERROR_PAGE);
+    if (source == PROXY_SOURCE_MEMORY || (source == PROXY_SOURCE_MODULE && !r->flow.feeds_upstream))
         proxy_attempt_cancel(r);
-    else if (!r->upload.replaced && !r->response.is_module_stream && !m->x.watches_client &&
+    else if (!r->upload.replaced && source != PROXY_SOURCE_MODULE && !m->x.watches_client &&
              !is_watched)
         proxy_modules_end(r); /* the relay may last long and does not need the run */
     return is_watched ? begin_watching(r) : PROXY_NEXT;

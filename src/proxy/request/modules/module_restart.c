@@ -41,10 +41,10 @@ static bool is_outdated(const struct proxy_request *r)
 {
     if (!catalog_route_is_current(r->route) || script_reload_is_needed(r->program))
         return true;
-    const struct catalog_route *route = r->held != NULL ? r->route->early : r->route;
-    return route == NULL ||
-           (route->program != r->program && (!route->is_canary_resolved || route->canary == NULL ||
-                                             route->canary->program != r->program));
+    const struct catalog_route *route =
+        r->held != NULL && r->route->early != NULL ? r->route->early : r->route;
+    return route->program != r->program && (!route->is_canary_resolved || route->canary == NULL ||
+                                            route->canary->program != r->program);
 }
 
 /* Requires a current route. */

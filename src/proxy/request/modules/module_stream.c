@@ -74,7 +74,7 @@ static void want(void *user, enum script_side side, size_t window)
             module_stream_request_end(r);
         else
             proxy_upload_grant(r, window);
-    } else if (r->attempt.up != NULL && !r->attempt.ended) {
+    } else if (proxy_attempt_has_more(r)) {
         proxy_attempt_grant(r, window);
     } else if (r->attempt.ended || r->attempt.failed) {
         const bool failed = r->attempt.failed;

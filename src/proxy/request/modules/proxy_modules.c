@@ -112,6 +112,7 @@ void proxy_modules_reset_exchange(struct proxy_request *r)
     x->upstream_body = (struct script_body){0};
     x->watch = (struct script_watch){0};
     x->upstream_url = (struct str){0};
+    x->upstream_status = 0;
     x->upstream_trailers = (struct http_headers){0};
     x->path_written = false;
     x->query_written = false;
@@ -395,6 +396,7 @@ enum proxy_action proxy_modules_error_handler(struct proxy_request *r)
     proxy_request_timer_clear(r);
     proxy_attempt_cancel(r);
     r->flow.feeds_upstream = false;
+    r->response.file_source = NULL;
     if (r->modules != NULL)
         module_memory_settle(r);
     if (r->run == NULL || !proxy_request_has_function(r, SCRIPT_ERROR_HANDLER) ||
@@ -426,7 +428,7 @@ enum proxy_action proxy_modules_error_handled(struct proxy_request *r)
 static void move_response_body(struct proxy_modules *m, struct proxy_response *response)
 {
     struct script_exchange *x = &m->x;
-    if (response->is_module_stream && !x->upstream_body.replaced)
+    if (response->source == PROXY_SOURCE_MODULE && !x->upstream_body.replaced)
         module_bodies_move(&m->sent_bodies[SCRIPT_UPSTREAM_BODY], &response->buffer);
     module_bodies_move(&response->buffer, &x->response_body);
 }
@@ -440,9 +442,10 @@ bool proxy_modules_build_response(struct proxy_request *r)
     const bool no_body = module_bodies_is_bodiless(r, status);
     const bool has_stream = x->streams_body && !http_head_is_bodiless(STR("GET"), status);
     bool valid = status >= 200 && status <= 999 && proxy_headers_sanitize(&headers);
-    response->is_module_stream = valid && x->streams_body && !no_body;
+    response->source =
+        valid && x->streams_body && !no_body ? PROXY_SOURCE_MODULE : PROXY_SOURCE_MEMORY;
     move_response_body(r->modules, response);
-    if (!response->is_module_stream)
+    if (response->source == PROXY_SOURCE_MEMORY)
         proxy_modules_end(r);
     if (!valid)
         return false;

@@ -103,16 +103,10 @@ enum proxy_action proxy_program_wait(struct proxy_request *r)
     return PROXY_NEXT;
 }
 
-/* The namespace may have gained or lost its modules during authentication. */
-static bool has_held_modules(const struct proxy_request *r)
-{
-    return r->route->merged != NULL || r->held->has_middleware;
-}
-
 enum proxy_action proxy_program_retain(struct proxy_request *r)
 {
     struct err e;
-    if (r->held != NULL && (!has_held_modules(r) || !proxy_program_is_available(r)))
+    if (r->held != NULL && (r->route->module_count == 0 || !proxy_program_is_available(r)))
         return PROXY_NEXT;
     struct route_modules *program =
         catalog_route_link(proxy_program_route(r), catalog_lookup_vm(r->proxy->catalog), &e);
@@ -133,7 +127,7 @@ enum proxy_action proxy_program_link(struct proxy_request *r)
 {
     if (r->modules != NULL)
         return proxy_program_wait(r);
-    if (r->held != NULL && !has_held_modules(r))
+    if (r->held != NULL && r->route->module_count == 0)
         return proxy_request_jump(r, PROXY_RELEASE_RESPONSE);
     const enum proxy_action checked = proxy_hops_check_fetches(r);
     if (checked != PROXY_NEXT)

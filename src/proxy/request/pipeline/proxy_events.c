@@ -15,6 +15,8 @@
 #include "proxy/request/forward/upload_spool.h"
 #include "proxy/request/modules/module_buffer.h"
 #include "proxy/request/modules/module_events.h"
+#include "proxy/request/modules/module_file.h"
+#include "proxy/request/modules/module_next.h"
 #include "proxy/request/modules/module_stream.h"
 #include "proxy/request/modules/module_websocket.h"
 #include "proxy/request/observe/proxy_access_log.h"
@@ -31,7 +33,7 @@ enum { INTERIM_RESPONSES_MAX = 16 }; /* 1xx responses forwarded per request */
 /* Returns true once the request body has no reader. */
 static bool is_decided(const struct proxy_request *r)
 {
-    return r->step == PROXY_CLOSED || r->step == PROXY_ERROR_PAGE;
+    return r->step == PROXY_CLOSED || (r->step == PROXY_ERROR_PAGE && !module_next_is_awaited(r));
 }
 
 static void on_client_data(struct exchange *x, struct str data)
@@ -240,6 +242,8 @@ static void on_wake(struct loop_task *t)
         module_stream_abandon_upstream(r);
     if (r->flow.is_body_rejected)
         module_stream_reject_body(r);
+    if (r->response.file_source != NULL)
+        module_file_feed(r);
     if (r->upload.spool != NULL)
         upload_spool_on_wake(r);
     if (r->response.spool != NULL)

@@ -156,9 +156,7 @@ static json_t *describe_module(const struct model_resource *r, struct str name)
     const bool is_program = !module_middleware_is_used(&r->module) &&
                             (handlers == NULL || json_text_has_name(handlers, STR("fetch")));
     const bool has_handler = json_text_has_name(handlers, STR("requestHandler"));
-    const bool edits = json_text_has_name(handlers, STR("responseModifier"));
-    const unsigned known = (edits ? GAP_SCOPE_RESPONSE_MODIFIER : 0) |
-                           (is_program || has_handler ? GAP_SCOPE_RESPONDS : 0);
+    const unsigned known = is_program || has_handler ? GAP_SCOPE_RESPONDS : 0;
     return json_integer((handlers != NULL ? known : 0) | (is_program ? GAP_SCOPE_PROGRAM : 0) |
                         (assigns_service(js) ? GAP_SCOPE_CHOOSES_SERVICE : 0));
 }

@@ -90,7 +90,6 @@ enum gap_scope_module {
     GAP_SCOPE_PROGRAM = 2,
     GAP_SCOPE_CHOOSES_SERVICE = 4,
     GAP_SCOPE_WORKER = 8,
-    GAP_SCOPE_RESPONSE_MODIFIER = 64,
     GAP_SCOPE_RESPONDS = 16 /* it is known to be a program, or to have a requestHandler */
 };
 unsigned gap_scope_module(struct gap_scope *s, const char *ns, const char *name);

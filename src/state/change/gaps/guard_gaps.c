@@ -94,51 +94,6 @@ static bool bypasses_site(struct gap_check *c)
     return !restrictions_accepts(&c->route->tags, "path_bypass") && find_rewrite(c, true);
 }
 
-/* The chain check reports this for a route's own folder, but does not know a fallback route's. */
-static bool modifier_skipped(struct gap_check *c, const struct model_route *target)
-{
-    if (target == c->route || backends_has_service(target))
-        return false;
-    for (size_t i = 0; i < c->route->modules.n; i++) {
-        const char *name = c->route->modules.v[i];
-        if (!model_strings_has(&target->modules, name) &&
-            (gap_scope_module(c->scope, c->route->ns, name) & GAP_SCOPE_RESPONSE_MODIFIER) != 0) {
-            return gap_check_found(c, "modules",
-                                   "the site's folder serves its files without the "
-                                   "responseModifier of module %s; use middleware()",
-                                   name);
-        }
-    }
-    return false;
-}
-
-static bool transform_skipped(struct gap_check *c)
-{
-    static const char module[] = "dgate:transform";
-    const struct model_namespace *ns = c->scope->ns;
-    const struct model_route *target = gap_scope_target(c->scope, c->route);
-    if (!model_strings_has(&c->route->modules, module) &&
-        (ns == NULL || !model_strings_has(&ns->modules, module)))
-        return modifier_skipped(c, target);
-    struct model_route *all = namespace_modules_merge(ns, c->route, true);
-    const bool has_rules =
-        json_object_get(json_object_get(all->module_options, module), "response") != NULL;
-    const bool has_handler = all->modules.n > 1 && !backends_has_service(target) &&
-                             in_effect(c, "llm") == NULL && in_effect(c, "respond") == NULL &&
-                             in_effect(c, "redirect") == NULL;
-    const json_t *root = guard_settings_section((struct guard_settings){target, ns}, "static.root");
-    const char *source = root != NULL                           ? "its folder"
-                         : in_effect(c, "respond.json") != NULL ? "respond"
-                         : has_handler                          ? "its modules"
-                                                                : NULL;
-    namespace_modules_destroy(all);
-    return has_rules && source != NULL &&
-           gap_check_found(c, "modules",
-                           "%s changes only the responses of an upstream, so those of %s keep all "
-                           "fields; list it only on routes with an upstream",
-                           module, source);
-}
-
 static bool exchanges_tokens(const struct gap_check *c)
 {
     const json_t *options = in_effect(c, "upstreamModifier.options");
@@ -455,7 +410,6 @@ static const struct gap {
     {"path_guarded", closed_routes_check, OF_ROUTE, NEIGHBORS},
     {"path_bypass", path_bypass, OF_ROUTE, NEIGHBORS},
     {"identity_header_passed", passed_headers_identity, OF_ROUTE, NEIGHBORS},
-    {"transform_skipped", transform_skipped, OF_ROUTE, NAMESPACE},
     {"secret_shared", secret_shared, OF_ROUTE, NAMESPACE},
     {"cache_shared", cache_shared, OF_ROUTE, NAMESPACE},
     {"credential_unused", credential_unused, OF_ROUTE, NAMESPACE},

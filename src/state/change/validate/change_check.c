@@ -20,6 +20,7 @@
 #include "state/change/validate/modules/change_chain.h"
 #include "state/change/validate/modules/change_namespace_modules.h"
 #include "state/change/validate/modules/change_versions.h"
+#include "state/change/validate/modules/idle_handlers.h"
 #include "state/change/validate/modules/module_facts.h"
 #include "state/change/validate/modules/option_references.h"
 #include "state/change/validate/policies/change_policies.h"
@@ -131,12 +132,13 @@ static bool is_new_source(const struct change_part *e)
 }
 
 /* Returns true if the part puts a route that does not list the module yet. */
-static bool is_new_listing(const struct change_part *e, const char *module)
+static bool is_new_listing(const struct change_part *e, const char *module,
+                           enum change_origin tolerated)
 {
     for (size_t i = 0; e->before != NULL && i < e->before->route.modules.n; i++)
         if (strcmp(e->before->route.modules.v[i], module) == 0)
             return false;
-    return change_part_is_new(e, CHANGE_FROM_OBJECTS);
+    return change_part_is_new(e, tolerated);
 }
 
 static struct model_problems *list_for(const struct check *c, enum change_chain_level level,
@@ -224,8 +226,9 @@ static void report_in_route(void *user, size_t index, size_t other, enum change_
     char field[MODULE_FACTS_FIELD_SIZE];
     (void)other;
     module_facts_field(r->chain, index, field);
-    const bool is_new = is_new_source(r->chain->parts[index]) ||
-                        is_new_listing(r->route, r->chain->route->modules.v[index]);
+    const bool is_new =
+        is_new_source(r->chain->parts[index]) ||
+        is_new_listing(r->route, r->chain->route->modules.v[index], CHANGE_FROM_OBJECTS);
     change_check_problem(list_for(r->check, level, is_new), r->route->path, field, "%s", text);
 }
 
@@ -237,14 +240,33 @@ static void check_option_references(struct check *c, struct module_uses uses)
     vec_finish(&uses);
 }
 
+static void check_handler(struct check *c, const struct module_facts *l, size_t i,
+                          const struct change_part *e)
+{
+    const char *name = l->route->modules.v[i];
+    char field[MODULE_FACTS_FIELD_SIZE];
+    if (e->origin == CHANGE_FROM_OBJECTS || !is_new_listing(e, name, CHANGE_FROM_STORE) ||
+        !idle_handlers_is_idle(l, i, c->parts, c->n))
+        return;
+    module_facts_field(l, i, field);
+    change_check_problem(
+        c->problems, e->path, field,
+        "module \"%s\" has only a requestHandler, which never runs beside an upstream: "
+        "list it under guard, export a requestModifier, or give it a path of its own",
+        name);
+}
+
 static void check_route_modules(struct check *c, const struct change_part *e)
 {
     struct module_facts l;
     struct route_report to = {c, &l, e};
     module_facts_init(&l, c->view, c->facts, &e->resource->route);
-    for (size_t i = 0; i < l.route->modules.n; i++)
+    for (size_t i = 0; i < l.route->modules.n; i++) {
         if (l.facts[i] == NULL)
             module_facts_report_missing(&l, i, e, c->problems);
+        else
+            check_handler(c, &l, i, e);
+    }
     change_chain_check(l.route, l.facts, report_in_route, &to);
     check_canaries(c, &l, e);
     module_facts_finish(&l);

@@ -241,7 +241,6 @@ static void check_library(const struct chain *c, size_t index, const char *guard
 /* Returns why the route calls none of a module's functions for the request, or NULL. */
 static const char *why_uncalled(const struct change_module *m, bool has_service)
 {
-    const unsigned with_service = CHANGE_FETCH_UPSTREAM | CHANGE_RESPONSE_MODIFIER;
     const unsigned early =
         CHANGE_REQUEST_HANDLER | CHANGE_REQUEST_MODIFIER | CHANGE_FETCH_UPSTREAM | CHANGE_PROGRAM;
     if (!m->knows_functions)
@@ -263,7 +262,7 @@ static const char *why_uncalled(const struct change_module *m, bool has_service)
         return "has a requestHandler, which is not called on a route with a service: use a "
                "requestModifier, which runs before the upstream request";
     }
-    if (!has_service && (m->functions & ~with_service) == 0)
+    if (!has_service && m->functions == CHANGE_FETCH_UPSTREAM)
         return "has only functions that are called on routes with a service";
     return NULL;
 }
