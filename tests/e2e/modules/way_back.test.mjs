@@ -101,9 +101,9 @@ for (const [kind, expected] of Object.entries(KINDS)) {
             assert.ok(response.status === status && response.text === wanted, `${form}: ${response.status} ${response.text.slice(0, 200)}`);
         }
         assert.equal((await (await serve(['check'], expected))()).status, 418);
-        if (status !== 200) return;
         const redacted = await (await serve([{ name: 'dgate:transform', options: { response: { remove: ['cost'] } } }], expected))({ headers: { Range: 'bytes=0-9' } });
-        assert.deepEqual([redacted.status, Object.keys(redacted.json), redacted.headers.etag], [200, ['name'], undefined]);
+        assert.equal(redacted.status, status);
+        if (status === 200) assert.deepEqual([Object.keys(redacted.json), redacted.headers.etag], [['name'], undefined]);
     });
 }
 

@@ -161,10 +161,10 @@ static bool runs_after_modules(const struct policy *p, unsigned id)
     return false;
 }
 
-/* Returns true for a response that waits for the route's guards. */
+/* Returns true for a response that waits for the route's guards and modules. */
 static bool is_held(const struct chain *c, enum policy_hook hook, const char *name)
 {
-    return c->holds_responses && hook == POLICY_EARLY_RESPONSE &&
+    return (c->holds_responses || c->modules->n > 0) && hook == POLICY_EARLY_RESPONSE &&
            (strcmp(name, "respond") == 0 || strcmp(name, "redirect") == 0);
 }
 
@@ -244,8 +244,8 @@ static json_t *steps_of(const struct chain *c, const struct policy *p)
         if (hook == POLICY_CONTENT) {
             add_policies(c, p, POLICY_HOOK_COUNT, false, steps);
             add_modules(c, false, steps);
-            add_policies(c, p, POLICY_EARLY_RESPONSE, true, steps);
             add_modules(c, true, steps);
+            add_policies(c, p, POLICY_EARLY_RESPONSE, true, steps);
         }
         add_policies(c, p, hook, false, steps);
     }
