@@ -71,7 +71,7 @@ const RESPONDERS = {
     mcp: { policies: { mcp: { tools: ['tool'] } }, options: post({ jsonrpc: '2.0', id: 1, method: 'tools/call', params: { name: 'tool' } }) },
     llm: { policies: { llm: { models: { m: [{ service: 'up' }] } } }, file: 'v1/chat/completions', options: post({ model: 'm', messages: [] }) },
     respond: { policies: { respond } },
-    'respond before a module': { service: 'up', modules: ['early'], policies: { respond: { ...respond, status: 203 } }, status: 203 },
+    'respond before a module': { modules: ['late'], policies: { respond: { ...respond, status: 203 } }, status: 203 },
     redirect: { policies: { redirect: { to: '/private', status: 308 } }, status: 308 },
 };
 
@@ -111,7 +111,7 @@ test('a held response survives a change of its route, and its guard sees no forg
     await gateway.module('who', 'export function requestHandler(ctx) { ctx.response().headers.set("X-Who", ctx.request().headers.get("Remote-User") + ctx.request().readBody().byteLength); return true; }');
     await withUpstream((req, res) => held.push(res), async (url) => {
         for (const [guards, who] of [[true, undefined], [['who'], 'ann3']]) {
-            const path = await route({ guards, modules: ['early'], policies: { respond: { text: 'old' }, auth: { forward: { url, responseHeaders: ['Remote-User'] } } } });
+            const path = await route({ guards, modules: ['late'], policies: { respond: { text: 'old' }, auth: { forward: { url, responseHeaders: ['Remote-User'] } } } });
             const pending = gateway.proxy(path, { method: 'POST', body: 'abc', headers: { 'Remote-User': 'root' } });
             const check = await until('the auth service has the request', () => held.shift());
             await gateway.admin('DELETE', `/api/v1/route/default${path}`);

@@ -15,6 +15,7 @@
 #include "process/storage_dir.h"
 #include "programs/server/commands/silent_guards.h"
 #include "programs/server/commands/start_check.h"
+#include "programs/server/commands/undefined_handlers.h"
 #include "programs/server/control/compile_pool.h"
 #include "programs/server/control/compile_setup.h"
 #include "proxy/setup/change_setup.h"
@@ -155,10 +156,11 @@ static bool check_upgrade(struct dry_run *r)
         return true;
     const bool has_none_closed = closed_routes_check_upgrade(r->store);
     const bool gains_no_modules = gained_modules_check_upgrade(r->store);
+    const bool modules_load = undefined_handlers_check(r->loop, r->store, r->pools.trials);
     const bool has_open_listeners =
         r->config->proxy.trusted_proxies.n > 0 || closed_listeners_check_upgrade(r->store);
     return silent_guards_check(r->loop, r->store, r->pools.compilers) && has_none_closed &&
-           gains_no_modules && has_open_listeners;
+           gains_no_modules && modules_load && has_open_listeners;
 }
 
 static void apply_resources(struct dry_run *r)

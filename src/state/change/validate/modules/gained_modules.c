@@ -18,7 +18,7 @@
 #define GAP "local_modules"
 
 /* Beside the bits of enum change_function. */
-enum { UNKNOWN = 1 << 16, LACKS_VALUE = 1 << 17 };
+enum { UNKNOWN = 1 << 16 };
 
 struct upgrade {
     struct store_read *read;
@@ -43,10 +43,7 @@ static unsigned describe(const struct model_module *m)
     if (m == NULL || module_middleware_is_used(m))
         return 0;
     validation_cache_read_module(m->compiled, &facts);
-    const bool lacks_value =
-        facts.doubtful != NULL && strstr(facts.doubtful, "is exported but has no value") != NULL;
-    const unsigned bits =
-        (facts.knows_functions ? facts.functions : UNKNOWN) | (lacks_value ? LACKS_VALUE : 0);
+    const unsigned bits = facts.knows_functions ? facts.functions : UNKNOWN;
     validation_cache_finish_module(&facts);
     return bits;
 }
@@ -100,13 +97,6 @@ static void check_module(struct upgrade *u, struct guard_settings s, size_t inde
     const struct model_route *all = s.route;
     const char *name = all->modules.v[index];
     const char *response = restrictions_accepts(&all->tags, GAP) ? NULL : find_gain(u, s, index);
-    if ((bits_of(u, all->ns, name) & LACKS_VALUE) != 0) {
-        log_error("change",
-                  "route %s/%s: after the upgrade, module %s does not load, because it exports a "
-                  "handler as undefined; export a function, or remove the export",
-                  all->ns, all->name, name);
-        u->ok = false;
-    }
     if (response == NULL)
         return;
     log_error("change",
