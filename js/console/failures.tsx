@@ -9,7 +9,7 @@ import { SourceObject } from './source.js';
 import { displayName } from './sites.js';
 
 function Source({ f }: { f: RequestFailure }): JSX.Element {
-    if (f.source === 'module' && f.name && f.namespace) return <span>module <a href={linkTo('module', f.namespace, f.name)}>{displayName('module', f.namespace, f.name)}</a></span>;
+    if (f.source === 'module' && f.name && f.namespace) return <span>module <a href={linkTo('module', f.namespace, f.name)}>{f.moduleFile ?? displayName('module', f.namespace, f.name)}</a></span>;
     return <span>{f.source} {f.source === 'upstream' ? f.upstream : f.name}</span>;
 }
 

@@ -17,7 +17,7 @@ import { HealthDot, Warnings } from './indicators.js';
 import { guardNote, guardsOf, isHealthy, pollRouteStatuses, routeStatuses, type RouteStatus } from './route_status.js';
 import { NodeSelect } from './nodes.js';
 import { certificatesByHost, Guards, Match, SiteCertificate, Target, targetsOf } from './route_cells.js';
-import { displayName, isTargetOnly, routeTitle, siteOf, titleParts } from './sites.js';
+import { displayName, fileOf, isTargetOnly, routeTitle, siteOf, titleParts } from './sites.js';
 import { useStats, type Stats } from './stats.js';
 import { queryOf, usePolled } from './use_api.js';
 
@@ -37,7 +37,7 @@ const textColumn = (id: string, label: string, minor?: 1 | 2): Column<Fields> =>
 const upstreamsOf = (r: Fields): string => joined(r.urls) || joined(Object.values(r.discover ?? {})[0]);
 
 const statusOf = (route: Fields): RouteStatus | undefined => routeStatuses.value.get(keyOf(namespaceOf(route), nameOf(route)));
-const titleOf = (kind: Kind, r: Fields): string => (kind.name === 'route' ? routeTitle(r, statusOf(r)?.site) : displayName(kind.name, namespaceOf(r), nameOf(r)));
+const titleOf = (kind: Kind, r: Fields): string => (kind.name === 'route' ? routeTitle(r, statusOf(r)?.site) : (kind.name === 'module' && fileOf(r)) || displayName(kind.name, namespaceOf(r), nameOf(r)));
 const accessOf = (route: Fields): string => { const s = statusOf(route); return s?.access === 'guarded' ? `guarded ${guardsOf(s)}` : s?.access ?? ''; };
 
 const storedTexts = new WeakMap<Fields, string>();

@@ -16,7 +16,7 @@ import { FileNotice } from './source.js';
 import { decode, encode } from './format.js';
 import { jsonText, parseJson } from './json.js';
 import { isMap } from './schema.js';
-import { displayName, moduleNamesOf, routeTitle } from './sites.js';
+import { displayName, fileOf, moduleNamesOf, routeTitle } from './sites.js';
 import { FIRST_TEMPLATE } from './template_sources.js';
 import { TemplateSelect } from './templates.js';
 
@@ -160,7 +160,7 @@ export function ModulePage({ parts }: { parts: string[] }) {
     // A test request passes the other modules of the first route too.
     const chain = moduleNamesOf(routes[0]?.modules).flatMap(each => (each === name ? [edited] : others.filter(m => nameOf(m) === each).map(sourceOf)));
     const save = r.submit;
-    const title = r.isNew ? 'New module' : displayName('module', parts[0], parts.at(-1)!);
+    const title = r.isNew ? 'New module' : fileOf(r.stored ?? {}) ?? displayName('module', parts[0], parts.at(-1)!);
     if (value === undefined || r.schema === undefined)
         return <div class="page">{r.failure ? <ErrorBox error={r.failure.error} /> : 'Loading …'}</div>;
     return (

@@ -13,8 +13,9 @@ import { findRoute, hostsOf, isHashedModule, isOfSite, moduleNamesOf, stringsOf 
 const URLS_SHOWN = 3;
 const FALLBACK_TAG = 'fallback-route:';
 
-/** Leaves out the names that a site generated: the route's own, and those with a hash. */
-const moduleNames = (route: Fields, v: Json | undefined): string => moduleNamesOf(v).filter(name => !isOfSite(route) || (name !== route.name && !isHashedModule(name))).join(', ');
+/** Shows the path of a site's file. Without one, leaves out the names that a site generated: the route's own, and those with a hash. */
+const moduleNames = (route: Fields, v: Json | undefined, status?: RouteStatus): string =>
+    moduleNamesOf(v).flatMap(name => status?.moduleFiles?.[name] ?? (!isOfSite(route) || (name !== route.name && !isHashedModule(name)) ? name : [])).join(', ');
 
 const breakable = (path: string): JSX.Element[] => path.split(/(?=\/)/).map(segment => <>{segment}<wbr /></>);
 
@@ -32,7 +33,7 @@ export function Match({ route, site }: { route: Fields; site?: string }): JSX.El
     );
 }
 
-export const Guards = ({ route, status }: { route: Fields; status?: RouteStatus }): JSX.Element => <><AccessTag status={status} /><div class="details">{moduleNames(route, route.guards)}</div></>;
+export const Guards = ({ route, status }: { route: Fields; status?: RouteStatus }): JSX.Element => <><AccessTag status={status} /><div class="details">{moduleNames(route, route.guards, status)}</div></>;
 
 function upstreamsOf(route: Fields, reference: string, find: typeof healthOf): string {
     const health = find(resolve(namespaceOf(route), reference)!);
@@ -59,7 +60,7 @@ export function Target({ route, status }: { route: Fields; status?: RouteStatus 
     return (
         <>
             {targets.map(t => <div>{breakable(t)}</div>)}
-            {modules.length > 0 && <div class={targets.length > 0 ? 'details' : ''}>{modules.length > 1 ? `${modules.length} modules` : 'module'} {moduleNames(route, modules.map(m => m.module!))}</div>}
+            {modules.length > 0 && <div class={targets.length > 0 ? 'details' : ''}>{modules.length > 1 ? `${modules.length} modules` : 'module'} {moduleNames(route, modules.map(m => m.module!), status)}</div>}
             {fallback && <div class="details">may pass on to {targetsOf(fallback, routeStatuses.value.get(keyOf(namespaceOf(route), fallbackName))).join(', ') || fallbackName}</div>}
         </>
     );

@@ -10,7 +10,7 @@ import type { RequestFailure } from './route_status.js';
 import { memberOf, useSchema, withAliases } from './schema.js';
 import { displayName } from './sites.js';
 
-interface Step { type: 'policy' | 'limits' | 'module'; name: string; inherited?: boolean; config?: Fields; missing?: boolean; disabled?: boolean }
+interface Step { type: 'policy' | 'limits' | 'module'; name: string; moduleFile?: string; inherited?: boolean; config?: Fields; missing?: boolean; disabled?: boolean }
 interface Backend { service?: string; namespace?: string; status?: number; weight?: number; via?: string; missing?: boolean; endpoints?: Upstream[] }
 
 export interface Chain {
@@ -46,7 +46,7 @@ export function RouteChain({ route, chain, failure }: { route: Fields; chain: Ch
     const mark = failure && (failure.status ? `${failure.status} from here` : 'fails here');
     const step = (s: Step): JSX.Element => {
         const problem = s.missing ? 'missing' : s.disabled ? 'disabled' : failure?.source === s.type && (s.type === 'limits' || failure.name === s.name) && mark;
-        if (s.type === 'module') return <Station kind="Module" title={s.name.startsWith('dgate:') ? s.name : <a href={linkTo('module', namespace, s.name)}>{displayName('module', namespace, s.name)}</a>} tags={[s.inherited && `inherited from ${namespace}`]} problem={problem} />;
+        if (s.type === 'module') return <Station kind="Module" title={s.name.startsWith('dgate:') ? s.name : <a href={linkTo('module', namespace, s.name)}>{s.moduleFile ?? displayName('module', namespace, s.name)}</a>} tags={[s.inherited && `inherited from ${namespace}`]} problem={problem} />;
         const isLimit = s.type === 'limits';
         const page = s.inherited ? linkTo('namespace', '', namespace) : `${linkTo('route', namespace, nameOf(route))}/policies`;
         return <Station kind="Policy" title={<a href={page}>{titleOf(isLimit ? RATE_LIMIT : s.name)}</a>} tags={[s.inherited && `inherited from ${namespace}`]} problem={problem}

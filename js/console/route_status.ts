@@ -19,6 +19,7 @@ export interface RequestFailure {
     source: string;
     /** The policy or module that failed. */
     name?: string;
+    moduleFile?: string;
     upstream?: string;
     method?: string;
     host?: string;
@@ -40,6 +41,8 @@ export interface RouteStatus {
     /** What responds, in the order in which it is tried. */
     targets?: { status?: number; service?: string; module?: string; policy?: string; inherited?: boolean; weight?: number; percent?: number }[];
     site?: string;
+    /** The paths of its guards and modules that are files of a site, by name. */
+    moduleFiles?: Record<string, string>;
     failure?: RequestFailure;
 }
 

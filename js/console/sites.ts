@@ -35,6 +35,9 @@ export const moduleNamesOf = (v: Json | undefined): string[] => (Array.isArray(v
 /** A site gives such a name to a guard, and to one of several modules. */
 export const isHashedModule = (name: string): boolean => /_(guard|module)-[\da-f]{8}$/.test(name);
 
+/** Returns the path of a module that is a file of a site, and has no name of the user's. */
+export const fileOf = (module: Fields): string | undefined => stringsOf(module.tags).map(tag => /^(?:site|route)-file:(.+)/.exec(tag)?.[1]).find(Boolean);
+
 const indexes = new WeakMap<Fields[], Map<string, Fields>>();
 
 /** Looks a route up in the list of all routes, which its first use loads. A hashed module's name finds its first route. */

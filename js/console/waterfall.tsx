@@ -12,6 +12,7 @@ interface Pair { name: string; value?: string }
 interface Step {
     type: string;
     name: string;
+    moduleFile?: string;
     phase?: string;
     path?: string;
     startMs: number;
@@ -57,7 +58,7 @@ function Row({ s, namespace, total }: { s: Step; namespace?: string; total: numb
     const isNamed = s.name !== '' && s.name !== s.type;
     return (
         <li class={levelOf(s)}>
-            <span><span class="faint">{s.type}</span> {isNamed && <b>{s.type === 'policy' ? titleOf(s.name) : displayName(s.type, namespace, s.name)}</b>} <span class="faint">{s.phase}</span></span>
+            <span><span class="faint">{s.type}</span> {isNamed && <b>{s.type === 'policy' ? titleOf(s.name) : s.moduleFile ?? displayName(s.type, namespace, s.name)}</b>} <span class="faint">{s.phase}</span></span>
             <span class="outcome">{s.outcome} {s.status}</span>
             <span class="track" role="img" aria-label={`starts at ${time(s.startMs)}`} title={`starts at ${time(s.startMs)}`}><i style={{ left: percent(s.startMs), width: percent(s.durationMs) }} /></span>
             <span class="took">{time(s.durationMs)}</span>

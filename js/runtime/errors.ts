@@ -12,7 +12,8 @@ export class GatewayError extends Error {
 }
 
 export interface Source {
-    name: string;
+    name: string; // the path of a site's file, or else the module's name
+    id: string; // for the host
     mappings: string;
     places?: Map<string, string>; // that were asked for: the mappings of a bundle are long
 }
@@ -45,7 +46,8 @@ export function removeSource(url: string): void {
 function findPlace(source: Source, line: number, column: number | undefined): string {
     const at = originalPosition(source.mappings, line - LINES_BEFORE, column);
     if (at === undefined) return source.name;
-    const file = at.file === undefined ? source.name : `${source.name}:${at.file}`;
+    const isOwn = at.file === undefined || `/${source.name}`.endsWith(`/${at.file}`);
+    const file = isOwn ? source.name : `${source.name}:${at.file}`;
     return `${file}:${at.line}:${at.column}`;
 }
 
@@ -183,7 +185,7 @@ function moduleOfStack(error: Error): string {
     for (const frame of frames(error)) {
         const url = /^(?:.*?@)?(.*):\d+:\d+$/.exec(frame)?.[1];
         const source = url === undefined ? undefined : sources.get(url);
-        if (source !== undefined) return source.name;
+        if (source !== undefined) return source.id;
     }
     return "";
 }

@@ -26,6 +26,9 @@ export interface Import {
 // What the host knows of a module before it evaluates the code.
 export interface Definition {
     readonly name: string;
+    readonly label: string; // for people: the path of a site's file, or else the name
+    readonly id: string; // by which the host finds it in each program that shares it
+    readonly siteKey: string; // equal for the uses that share a site's instance; "": none do
     readonly version: number; // src/script/modules/script_code.h
     readonly imports: readonly Import[];
     readonly isScript: boolean;
@@ -96,7 +99,7 @@ export class Instance {
     }
 
     get background(): Background {
-        return (this.#background ??= new Background(this.definition.name, this.program));
+        return (this.#background ??= new Background(this.definition.id, this.program));
     }
 
     // A program no longer uses it. next is one that does, if any.
@@ -108,7 +111,7 @@ export class Instance {
 
     // With background timers, wrapper first takes the timer functions (wrap() in src/script/modules/route_modules.c).
     setCode(url: string, wrapper: Wrapper, mappings: string): void {
-        addSource(url, { name: this.definition.name, mappings });
+        addSource(url, { name: this.definition.label, id: this.definition.id, mappings });
         this.#url = url;
         if (this.definition.isWorker) {
             this.worker = new Worker(this);
@@ -147,7 +150,7 @@ export class Instance {
         if (found instanceof Instance) return found.load();
         if (found !== undefined) return this.worker?.builtin(name) ?? found(this.definition.name, this);
         instanceHook.missing?.(name);
-        const rule = this.key === "" ? "is not a module of this route" : "is not a static import, which a module with the scope namespace needs";
+        const rule = this.key === "" ? "is not a module of this route" : "is not a static import, which a shared instance needs: import it at the top, or set scope: route";
         throw new GatewayError(`"${name}" ${rule}`);
     }
 
@@ -158,7 +161,7 @@ export class Instance {
             if (Array.isArray(names)) currentLoader()?.want(this, name, names as string[]);
             return this.require(String(name));
         };
-        const run = () => (this.#wrapper as Wrapper).call(globalThis, module.exports, require, module, makeConsole(this.definition.name));
+        const run = () => (this.#wrapper as Wrapper).call(globalThis, module.exports, require, module, makeConsole(this.definition.id));
         if (this.worker === undefined) return run();
         this.module = { exports: this.worker.exports };
         return this.worker.evaluate(module, run);

@@ -63,6 +63,7 @@ export class RouteModules implements Loader {
     #instances: Instance[] = []; // in the route's order
     readonly #options: (object | undefined)[] = []; // of each instance on this route
     readonly #roles: Role[] = []; // likewise
+    readonly #names: string[] = []; // likewise: a shared one has the name of its first use
     #loading: Instance | undefined; // whose top-level code runs, while linking
     #wanted: Wanted[] = []; // while linking
 
@@ -88,19 +89,23 @@ export class RouteModules implements Loader {
         role: Role,
         bindings: string,
         usesMiddleware: boolean,
+        label: string,
+        id: string,
+        siteKey: string,
     ): void {
         const isScript = flavour === "dgate2";
-        const instance = new Instance({ name, version, imports: JSON.parse(imports) as Import[], isScript, readsBody, waits, versionOf, isShared, hasBackground, hasWasm, isWorker: bindings !== "", bindings, usesMiddleware });
+        const instance = new Instance({ name, label, id, siteKey, version, imports: JSON.parse(imports) as Import[], isScript, readsBody, waits, versionOf, isShared, hasBackground, hasWasm, isWorker: bindings !== "", bindings, usesMiddleware });
         instance.program = this.number;
         instance.peers = this.#instances;
         this.#instances.push(instance);
+        this.#names.push(name);
         this.#roles.push(role);
         this.#options.push(options === "" ? undefined : parseOptions(options));
     }
 
     // Adopts shared instances, after the last add(). Returns 1 for each module that needs setCode(), else 0.
     bind(): number[] {
-        if (this.#instances.some((i) => i.definition.isShared)) this.#instances = share(this.#instances, this.number);
+        if (this.#instances.some((i) => i.definition.isShared || i.definition.siteKey !== "")) this.#instances = share(this.#instances, this.number);
         for (const instance of this.#instances) if (instance.definition.hasBackground) instance.background.addTimersOf(this.number);
         return this.#instances.map((i) => Number(!i.hasCode));
     }
@@ -141,7 +146,7 @@ export class RouteModules implements Loader {
         for (const { by, from, names } of this.#wanted) {
             const exports = by.require(from);
             const missing = names.filter((name) => isMissing(exports, name)).map((name) => `"${name}"`);
-            if (missing.length > 0) logLine(Level.Warn, by.definition.name, `"${from}" does not export ${missing.join(", ")}, which is undefined here`);
+            if (missing.length > 0) logLine(Level.Warn, by.definition.id, `"${from}" does not export ${missing.join(", ")}, which is undefined here`);
         }
     }
 
@@ -150,9 +155,9 @@ export class RouteModules implements Loader {
             for (const i of instance.definition.imports)
                 if (instance.resolve(i.name) === undefined) {
                     if (this.isTrial) host.inconclusive();
-                    const names = this.#instances.map((other) => other.definition.name);
+                    const names = this.#instances.map((other) => other.definition.label);
                     const has = names.filter((name) => !isOurs(name)).map((name) => `"${name}"`).join(", ");
-                    return `${instance.definition.name}:${i.line}:${i.column}: "${i.name}" is not a module of this route (it has ${has})`;
+                    return `${instance.definition.label}:${i.line}:${i.column}: "${i.name}" is not a module of this route (it has ${has})`;
                 }
         return undefined;
     }
@@ -238,7 +243,7 @@ export class RouteModules implements Loader {
         try {
             const call = selectedOf(instance.load(), name);
             drain(); // promises of its top-level code
-            if (call === undefined) return `${instance.definition.name}: the module does not export the function ${name}`;
+            if (call === undefined) return `${instance.definition.label}: the module does not export the function ${name}`;
             this.handler = { name, call, options: this.#options[0] ?? Object.freeze({}) };
         } catch (error) {
             return describeLine(error);
@@ -259,8 +264,9 @@ export class RouteModules implements Loader {
         const called = this.#instances.filter((instance, i) => this.#roles[i] === Role.Guard || unimported.includes(instance));
         const libraryReads = this.#instances.some((i) => i.definition.readsBody && !called.includes(i));
         for (const instance of called) {
-            const { name, isScript, readsBody } = instance.definition;
+            const { label, isScript, readsBody } = instance.definition;
             const module = this.#instances.indexOf(instance);
+            const name = this.#names[module] as string;
             const options = this.#options[module];
             let exports: unknown;
             try {
@@ -269,11 +275,11 @@ export class RouteModules implements Loader {
                 drain(); // promises of its top-level code
             } catch (error) {
                 const text = describeLine(error);
-                return text.startsWith(`${name}:`) ? text : `${name}: ${text}`;
+                return text.startsWith(`${label}:`) ? text : `${label}: ${text}`;
             }
             const given = functionsOf(exports, this.#instances.length === 1);
-            if (typeof given === "string") return `${name}: ${given}`;
-            if (given.middleware !== undefined && !mayBeMiddleware(instance)) return `${name}: ${UNSEEN_MIDDLEWARE}`;
+            if (typeof given === "string") return `${label}: ${given}`;
+            if (given.middleware !== undefined && !mayBeMiddleware(instance)) return `${label}: ${UNSEEN_MIDDLEWARE}`;
             const fault = faultOf(exports);
             for (const text of new Set(fault === undefined ? given.warnings : [...given.warnings, fault])) logLine(Level.Warn, name, text);
             host.exportFault(module, fault === undefined ? "" : `may skip a handler: ${fault}`);
@@ -292,8 +298,8 @@ export class RouteModules implements Loader {
                 assets: instance.worker?.assets,
                 options,
             };
-            if (isGuard && (entry.fetch ?? entry.middleware) === undefined && !hasModifier(entry)) return `${name}: ${NOT_A_GUARD}`;
-            if (entry.assets !== undefined && loaded.some(hasHandler)) return `${name}: a Worker with assets would run before the requestHandler of an earlier module: make that module a guard`;
+            if (isGuard && (entry.fetch ?? entry.middleware) === undefined && !hasModifier(entry)) return `${label}: ${NOT_A_GUARD}`;
+            if (entry.assets !== undefined && loaded.some(hasHandler)) return `${label}: a Worker with assets would run before the requestHandler of an earlier module: make that module a guard`;
             loaded.push(entry);
         }
         const found = loaded.map((e): Called & Loaded => ({ ...e, program: e.fetch === undefined ? new Map() : programHandlers(e, loaded, hasService, e.module < namespaceEnd) }));

@@ -1,5 +1,6 @@
 // Shared instances: a module with the scope "namespace" has one instance for all routes, and so have the
 // modules that it imports. Routes on which an import is another module, such as a canary, get another instance.
+// A file of a site has one for the site's routes with its siteKey, unless it imports a module that has one per route.
 
 import { isOurs, type Instance } from "./instance";
 
@@ -18,18 +19,19 @@ function closureOf(instance: Instance): Instance[] {
     return [...all];
 }
 
-const keyOf = (closure: readonly Instance[]): string => {
-    const [own, ...imported] = closure.map(({ definition }) => `${definition.version} ${definition.name}`);
+const keyOf = (closure: readonly Instance[], ofNamespace: ReadonlySet<Instance>): string => {
+    const [own, ...imported] = closure.map((i) => `${i.definition.version} ${ofNamespace.has(i) ? i.definition.name : i.definition.siteKey}`);
     return JSON.stringify([own, imported.sort()]);
 };
 
 // Returns the instances of a program, given new ones that are peers of each other.
 export function share(fresh: readonly Instance[], program: number): Instance[] {
-    const shared = new Set(fresh.filter((i) => i.definition.isShared).flatMap(closureOf));
-    const closures = new Map([...shared].map((i) => [i, closureOf(i)]));
+    const ofNamespace = new Set(fresh.filter((i) => i.definition.isShared).flatMap(closureOf));
+    const shared = fresh.filter((i) => closureOf(i).every((part) => ofNamespace.has(part) || part.definition.siteKey !== ""));
+    const closures = new Map(shared.map((i) => [i, closureOf(i)]));
     const chosen = new Map<Instance, Instance>();
     for (const [instance, closure] of closures) {
-        const key = (instance.key = keyOf(closure));
+        const key = (instance.key = keyOf(closure, ofNamespace));
         const entry = current.get(key) ?? { instance, users: new Set<number>() };
         current.set(key, entry);
         entries.set(entry.instance, entry);

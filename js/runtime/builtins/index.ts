@@ -16,7 +16,7 @@ import { tool } from "./tool";
 
 declare function require(name: string): unknown;
 
-export type MakeBuiltin = (module: string, instance?: { readonly background: Background }) => object;
+export type MakeBuiltin = (module: string, instance?: { readonly background: Background; readonly definition: { readonly id: string } }) => object;
 
 // An ES module whose default export is itself.
 export function esModule(members: object): object {
@@ -71,7 +71,7 @@ const builtins: Record<string, MakeBuiltin | undefined> = {
     "dgate/policies/validate": () => (require("../node/packages") as typeof import("../node/packages")).loadPackage("validate") as object,
     buffer: () =>
         (bufferModule ??= esModule(addLazily((require("../node/buffer") as typeof import("../node/buffer")).bufferModule, "bufferChecks", ["isAscii", "isUtf8"]))),
-    console: (module) => esModule(completeConsole(makeConsole(module))),
+    console: (module, instance) => esModule(completeConsole(makeConsole(instance?.definition.id ?? module))),
     url: () =>
         (urlModule ??= esModule(
             addLazily({ ...(require("../web/url") as typeof import("../web/url")), ...(require("./url") as typeof import("./url")) }, "url", LEGACY_URL),

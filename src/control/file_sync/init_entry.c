@@ -32,8 +32,8 @@ struct entry {
     struct str applied; /* the hash of the entry that any file wrote last; empty: none */
     bool is_last;       /* that is this one */
     struct change_writer_state state;
-    const char *late_tag; /* that a write gives its route (init_sites.h); may be NULL */
-    bool lacks_tag;       /* the stored route does */
+    const char *late_tag; /* that a write gives its resource (init_sites.h); may be NULL */
+    bool lacks_tag;       /* the stored resource does */
 };
 
 enum entry_version {
@@ -105,7 +105,8 @@ static const struct model_resource *put_entry(struct init_attempt *a, const stru
     change_writer_merge(&a->writer, &e->w, &a->problems);
     struct model_resource *r = *e->w.resource;
     (void)hidden_fields_mark(r, &a->hidden);
-    if (e->late_tag != NULL)
+    if (e->late_tag != NULL ||
+        (r->kind == MODEL_MODULE && fields_member(e->fields, "tags") == NULL))
         init_sites_set_tag(r, e->late_tag);
     const struct change_item item = {.command = CHANGE_PUT,
                                      .resource = r,
@@ -285,7 +286,7 @@ static json_t *compare_with_stored(const struct init_attempt *a, struct entry *e
                                    const json_t *restored)
 {
     const struct model_resource *r = *e->w.resource;
-    if (!e->w.is_owned || (restored == NULL && r->kind != MODEL_ROUTE))
+    if (!e->w.is_owned || (restored == NULL && r->kind != MODEL_ROUTE && e->late_tag == NULL))
         return NULL;
     struct model_resource *stored = change_writer_stored(&a->writer, r->kind, e->w.key);
     if (stored != NULL && e->late_tag != NULL)

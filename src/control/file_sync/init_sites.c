@@ -5,8 +5,10 @@
 
 #include "config/file/origins.h"
 #include "config/file/sites/site_members.h"
+#include "config/file/sites/site_modules.h"
 #include "config/file/sites/sites.h"
 #include "config/model/fields/fields.h"
+#include "config/model/modules/module_file.h"
 #include "config/model/policies/policies.h"
 #include "config/model/policies/restrictions.h"
 #include "config/model/site_credentials.h"
@@ -110,38 +112,50 @@ json_t *init_sites_surplus(const struct model_resource *entry, change_merge_mask
 const char *init_sites_late_tag(const struct config *c, enum model_kind kind, size_t index)
 {
     const size_t first = (size_t)json_get_int(c->top_level.first, "routes");
+    if (kind == MODEL_MODULE) {
+        return site_modules_tag_of(
+            json_object_get(c->origins, SITES_FILE_TAGS),
+            json_array_get(json_object_get(c->init_resources, "modules"), index));
+    }
     if (kind != MODEL_ROUTE || index < first)
         return NULL;
     return json_string_value(
         json_array_get(json_object_get(c->origins, SITES_LATE_TAGS), index - first));
 }
 
-bool init_sites_has_tag(const struct model_resource *route, const char *tag)
+bool init_sites_has_tag(const struct model_resource *r, const char *tag)
 {
-    return model_strings_has(&route->route.tags, tag);
+    return model_strings_has(r->kind == MODEL_MODULE ? &r->module.tags : &r->route.tags, tag);
 }
 
-void init_sites_set_tag(struct model_resource *route, const char *tag)
+static bool is_late_tag(enum model_kind kind, struct str tag)
 {
-    struct model_strings *tags = &route->route.tags;
+    return kind == MODEL_MODULE ? module_file_parse(tag).use != MODULE_FILE_NONE
+                                : str_starts(tag, STR(SITE_MEMBERS_TAG));
+}
+
+void init_sites_set_tag(struct model_resource *r, const char *tag)
+{
+    struct model_strings *tags = r->kind == MODEL_MODULE ? &r->module.tags : &r->route.tags;
     size_t kept = 0;
-    if (model_strings_has(tags, tag))
+    if (tag != NULL && model_strings_has(tags, tag))
         return;
     for (size_t i = 0; i < tags->n; i++) {
-        if (str_starts(str_of(tags->v[i]), STR(SITE_MEMBERS_TAG)))
+        if (is_late_tag(r->kind, str_of(tags->v[i])))
             free(tags->v[i]);
         else
             tags->v[kept++] = tags->v[i];
     }
     tags->n = kept;
-    if (kept < FIELDS_LIST_MAX) /* the store could not decode a longer list */
+    if (tag != NULL && kept < FIELDS_LIST_MAX) /* the store could not decode a longer list */
         vec_push(tags, mem_strdup(tag));
 }
 
 bool init_sites_tag_ends_exception(const struct model_resource *entry, change_merge_mask stated,
                                    const struct model_resource *stored)
 {
-    json_t *exceptions = find_surplus(entry, stated, stored, NULL, !is_tagged(stored));
+    const bool becomes_site = stored->kind == MODEL_ROUTE && !is_tagged(stored);
+    json_t *exceptions = find_surplus(entry, stated, stored, NULL, becomes_site);
     const bool found = exceptions != NULL;
     json_decref(exceptions);
     return found;

@@ -41,10 +41,10 @@ json_t *init_sites_surplus(const struct model_resource *entry, change_merge_mask
 /* Returns the late tag of the entry at index in its list of config.init_resources, or NULL. */
 const char *init_sites_late_tag(const struct config *c, enum model_kind kind, size_t index);
 
-bool init_sites_has_tag(const struct model_resource *route, const char *tag);
+bool init_sites_has_tag(const struct model_resource *r, const char *tag);
 
 /* Makes tag the route's only site tag. */
-void init_sites_set_tag(struct model_resource *route, const char *tag);
+void init_sites_set_tag(struct model_resource *r, const char *tag);
 
 /* Returns true if stored has an exception that the entry lacks, and that only a tag would end. */
 bool init_sites_tag_ends_exception(const struct model_resource *entry, change_merge_mask stated,

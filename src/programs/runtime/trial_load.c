@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <stdio.h>
 
+#include "config/model/modules/module_file.h"
 #include "core/base/arguments.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
@@ -28,7 +29,7 @@ static json_t *problem_of(const struct model_module *m, const struct err *e)
     struct str text = str_of(e->msg);
     struct buf full;
     const bool is_limit = script_limit_of_link_error(e->code) != SCRIPT_LIMIT_COUNT;
-    (void)source_location_parse(&text, str_of(m->name), &at);
+    (void)source_location_parse(&text, str_of(module_file_label(m)), &at);
     buf_init(&full, TEXT_MAX);
     (void)!buf_addf(&full, "%s%.*s", is_limit ? "" : "top-level code throws: ", STR_ARG(text));
     json_t *problem = json_pack("{s:I, s:I, s:o}", "line", (json_int_t)at.line, "column",

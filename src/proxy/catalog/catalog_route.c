@@ -5,6 +5,7 @@
 
 #include "config/model/model.h"
 #include "config/model/modules/guard_modules.h"
+#include "config/model/modules/module_file.h"
 #include "config/model/modules/namespace_modules.h"
 #include "config/model/routes/backends.h"
 #include "config/model/routes/fallback_route.h"
@@ -344,6 +345,16 @@ struct catalog_canary *catalog_route_find_canary(struct catalog_route *r)
     }
     r->is_canary_resolved = true;
     return r->canary;
+}
+
+struct str catalog_route_module_label(const struct catalog_route *r, struct str name)
+{
+    for (size_t i = 0; r != NULL && r->modules != NULL && i < r->module_count; i++) {
+        const struct catalog_slot *slot = r->modules[i].slot;
+        if (slot != NULL && slot->module != NULL && str_eq(name, str_of(slot->name)))
+            return str_of(module_file_label(&slot->module->module));
+    }
+    return name;
 }
 
 uint64_t catalog_route_fingerprint(struct catalog_route *r)

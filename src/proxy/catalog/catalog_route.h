@@ -136,6 +136,10 @@ static inline const struct model_route *catalog_route_listing(const struct catal
     return r->merged != NULL ? r->merged : r->model;
 }
 
+/* Returns what people see for one of the route's modules: its file's path, or else name. It is
+ * borrowed until a module changes. */
+struct str catalog_route_module_label(const struct catalog_route *r, struct str name);
+
 /* Returns a route without the modules of policies, for early responses. Only the functions about
  * programs accept it. It is borrowed until the next update. Requires a current route. */
 struct catalog_route *catalog_route_early(struct catalog_route *r);

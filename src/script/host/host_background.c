@@ -62,7 +62,7 @@ static JSValueRef running(HOST_PARAMETERS)
     if (module == NULL || !module->has_background)
         return JSValueMakeUndefined(ctx);
     (void)snprintf(text, sizeof(text), "%llu %s", (unsigned long long)e->program->number,
-                   module->name);
+                   module->id);
     return jsvalue_text(ctx, str_of(text));
 }
 

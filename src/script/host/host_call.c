@@ -222,7 +222,11 @@ static void write_line(const struct script_vm *vm, const struct log_args *w)
         .level = w->level, .text = text_of(w, LOG_TEXT), .values = text_of(w, LOG_VALUES)};
     if (w->lengths[LOG_MODULE] > 0)
         from.module = text_of(w, LOG_MODULE);
-    (void)source_location_parse(&location, from.module, &line.at);
+    const struct script_module *module = logging_module(e, from.module);
+    if (module != NULL)
+        from.module = script_module_name(module);
+    (void)source_location_parse(&location, module != NULL ? str_of(module->label) : from.module,
+                                &line.at);
     vm->host.log(vm->host.user, &from, &line);
 }
 

@@ -193,7 +193,7 @@ static void report_leak(const struct host_socket *opened, const struct tcp_clien
         return;
     (void)snprintf(reason, sizeof(reason),
                    "finished requests of module %s left %zu sockets to %.*s:%u open in one worker",
-                   r->module->name, count, STR_ARG(target->host), (unsigned)target->port);
+                   r->module->label, count, STR_ARG(target->host), (unsigned)target->port);
     host->sockets_leaked(host->user, target->tenant, reason);
 }
 

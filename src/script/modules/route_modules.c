@@ -22,6 +22,7 @@
 #include "script/jsc/jsc_library.h"
 #include "script/jsc/jsvalue.h"
 #include "script/modules/script_code.h"
+#include "script/modules/script_sharing.h"
 #include "script/modules/script_start.h"
 #include "script/modules/script_state_fault.h"
 #include "script/runs/script_background.h"
@@ -145,6 +146,9 @@ static bool add_module(struct route_modules *p, struct vm_entry *e, const struct
         JSValueMakeNumber(ctx, u->role),
         bindings_of(ctx, m),
         JSValueMakeBoolean(ctx, module_middleware_is_used(m)),
+        jsvalue_text(ctx, str_of(u->label)),
+        jsvalue_text(ctx, str_of(u->id)),
+        jsvalue_text(ctx, str_of(u->site_key)),
     };
     return vm_entry_call(e, REALM_ADD_MODULE, ARRAY_LEN(argv), argv) != NULL;
 }
@@ -276,7 +280,7 @@ static void fill_link_error(struct route_modules *p, struct vm_entry *e, enum sc
         struct script_limits limits = p->vm->limits;
         limits.cpu_ms = e->cpu_ms;
         const struct script_module *module = route_modules_find_module(p, e->site.module);
-        const char *name = module != NULL ? module->name : "the modules";
+        const char *name = module != NULL ? module->label : "the modules";
         char *text = script_run_limit_text(name, e->site.function, stopped, &limits);
         (void)err_set(error, stopped == SCRIPT_CPU ? ERR_TIMEOUT : ERR_TOO_LARGE, "%s", text);
         free(text);
@@ -456,13 +460,14 @@ static void init_sharing(struct route_modules *p, const struct model_module *con
     bool shares_libraries = false;
     for (size_t i = 0; i < p->module_count; i++) {
         struct script_module *u = &p->modules[i];
-        u->code = script_code_acquire(p->realm, modules[i]);
+        u->code = script_code_acquire(p->realm, modules[i], strcmp(u->id, u->name) != 0);
         u->is_shared = modules[i]->scope == MODEL_MODULE_SCOPE_NAMESPACE && p->route[0] != '\0';
-        shares_libraries |= u->is_shared && imports_library(modules[i]);
+        shares_libraries |= (u->is_shared || u->site_key != NULL) && imports_library(modules[i]);
     }
     for (size_t i = 0; i < p->module_count; i++) {
         struct script_module *u = &p->modules[i];
-        u->starts_once = compiled_flag(modules[i], "waits") && (u->is_shared || shares_libraries);
+        u->starts_once = compiled_flag(modules[i], "waits") &&
+                         (u->is_shared || u->site_key != NULL || shares_libraries);
     }
 }
 
@@ -495,6 +500,7 @@ static void init_modules(struct route_modules *p, const struct model_route *rout
         struct script_module *u = &p->modules[p->module_count++];
         script_module_init(u, modules[i], &p->vm->limits, now);
         script_module_set_options(u, modules[i], options_of(route, modules[i]));
+        script_sharing_identify(p->modules, i, modules[i], route);
         u->role = role_of(route, modules[i]);
         if (is_of_namespace(route, modules[i]))
             p->namespace_end = i + 1;
@@ -700,6 +706,9 @@ struct script_module *route_modules_find_module(struct route_modules *p, struct 
 {
     for (size_t i = 0; i < p->module_count; i++)
         if (str_eq(name, script_module_name(&p->modules[i])))
+            return &p->modules[i];
+    for (size_t i = 0; i < p->module_count; i++)
+        if (str_eq(name, str_of(p->modules[i].id)))
             return &p->modules[i];
     return NULL;
 }

@@ -13,10 +13,27 @@ static struct str key_of(json_t *const *js)
     return (struct str){(const char *)js, sizeof(json_t *)};
 }
 
-struct script_code *script_code_acquire(struct realm *realm, const struct model_module *m)
+static bool is_same(const json_t *a, const json_t *b)
+{
+    return a == b || json_equal(a, b) != 0;
+}
+
+static bool has_same_parts(const struct script_code *code, const struct model_module *m)
+{
+    return is_same(code->map, json_object_get(m->compiled, "map")) &&
+           is_same(code->wasm, module_wasm_files(m->compiled));
+}
+
+struct script_code *script_code_acquire(struct realm *realm, const struct model_module *m,
+                                        bool by_content)
 {
     json_t *js = json_object_get(m->compiled, "js");
-    struct hmap_node *n = hmap_get(&realm->codes, key_of(&js));
+    by_content = by_content && json_string_length(js) > sizeof(json_t *); /* unlike any address */
+    struct hmap_node *n = by_content ? hmap_get(&realm->codes, json_text_str(js)) : NULL;
+    if (n != NULL && !has_same_parts(container_of(n, struct script_code, node), m))
+        by_content = false;
+    if (!by_content)
+        n = hmap_get(&realm->codes, key_of(&js));
     struct script_code *code =
         n != NULL ? container_of(n, struct script_code, node) : mem_alloc(sizeof(*code));
     if (n == NULL) {
@@ -24,7 +41,7 @@ struct script_code *script_code_acquire(struct realm *realm, const struct model_
         code->map = json_incref(json_object_get(m->compiled, "map"));
         code->wasm = json_incref(module_wasm_files(m->compiled));
         code->version = ++realm->vm->codes_created;
-        hmap_add(&realm->codes, &code->node, key_of(&code->js));
+        hmap_add(&realm->codes, &code->node, by_content ? json_text_str(js) : key_of(&code->js));
     }
     code->refs++;
     return code;

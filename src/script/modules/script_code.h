@@ -9,7 +9,7 @@
 struct realm;
 
 struct script_code {
-    struct hmap_node node; /* in the realm's codes, by the address in js */
+    struct hmap_node node; /* in the realm's codes, by the address or the text of js */
     json_t *js;            /* of the compiled form; the reference keeps its address unique */
     json_t *map;           /* of the compiled form */
     uint32_t refs;
@@ -21,8 +21,9 @@ struct script_code {
 };
 
 /* Returns a reference to the code of m. Modules have the same code if their compiled forms have the
- * same "js" object. */
-struct script_code *script_code_acquire(struct realm *realm, const struct model_module *m);
+ * same "js" object. With by_content, equal compiled forms suffice. */
+struct script_code *script_code_acquire(struct realm *realm, const struct model_module *m,
+                                        bool by_content);
 void script_code_release(struct realm *realm, struct script_code *code);
 
 enum { SCRIPT_CODE_URL_SIZE = 512 };

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/model/modules/module_file.h"
 #include "config/model/modules/options_schema.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
@@ -59,6 +60,7 @@ void script_module_init(struct script_module *u, const struct model_module *m,
     *u = (struct script_module){
         .name = mem_strdup(m->name),
         .name_len = strlen(m->name),
+        .label = mem_strdup(module_file_label(m)),
         .limits = l,
         .has_own_cpu = overrides->cpu_ns > 0,
         .own_wall_ms = overrides->wall_ns > 0 || l.wall_ms > s->wall_ms ? l.wall_ms : 0,
@@ -95,6 +97,9 @@ void script_module_finish(struct script_module *u)
 {
     wasm_budget_unref(u->wasm_budget);
     free(u->name);
+    free(u->label);
+    free(u->id);
+    free(u->site_key);
     free(u->options);
 }
 

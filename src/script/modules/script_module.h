@@ -16,6 +16,9 @@ enum script_module_role {
 struct script_module {
     char *name;
     size_t name_len;
+    char *label;    /* for people: module_file_label() */
+    char *id;       /* the same in all programs that may share its instance; often the name */
+    char *site_key; /* equal for the uses that share a site's instance; NULL: none do */
     enum script_module_role role;
     struct script_code *code; /* a reference; NULL once the program has left its realm */
     bool is_shared;           /* its scope is the namespace */

@@ -107,12 +107,12 @@ static char *limit_text(const struct script_run *r, enum script_status status)
         char text[LIMIT_TEXT_MAX];
         (void)snprintf(text, sizeof(text),
                        "%s: a regular expression in %.*s took too long (limit cpu)",
-                       r->module->name, STR_ARG(script_function_name(r->function)));
+                       r->module->label, STR_ARG(script_function_name(r->function)));
         return mem_strdup(text);
     }
     if (r->program->startup_ms > 0)
         limits.cpu_ms = r->program->startup_ms;
-    return script_run_limit_text(r->module->name, script_function_name(r->function), status,
+    return script_run_limit_text(r->module->label, script_function_name(r->function), status,
                                  &limits);
 }
 
@@ -220,7 +220,7 @@ void script_run_strand(struct script_run *r)
     char text[LIMIT_TEXT_MAX];
     (void)snprintf(text, sizeof(text),
                    "%s: the promise of %.*s was lost when a limit terminated another run",
-                   r->module->name, STR_ARG(script_function_name(r->function)));
+                   r->module->label, STR_ARG(script_function_name(r->function)));
     r->vm->bindings->socket_stop(r);
     end_failed(r, SCRIPT_STRANDED, mem_strdup(text));
 }

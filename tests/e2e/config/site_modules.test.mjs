@@ -26,6 +26,8 @@ const FILES = {
             return response;
         });`])),
     'language.js': 'import { middleware } from "dgate"; export default middleware((request, next) => next(new URL(request.url).pathname.slice(3)));',
+    'src/fails.js': 'export function requestModifier(ctx) {\n    console.log("about to fail");\n    return ctx.get("tenant").id;\n}',
+    'slow.js': 'await null; let n = 0; export const requestHandler = () => Response.json([++n]);',
     'www/request/a.txt': 'file',
     'www/handler/a.txt': 'file',
 };
@@ -208,4 +210,55 @@ test('a canary of a file covers each use of it', (t) => withSite(t, async ({ app
     assert.match(await apply(site, canary('./count.js'), 1), /module not found: \.\/count\.js/);
     await apply(site);
     assert.deepEqual(await texts({ 'X-Canary': '1' }), ['own', 'own', 'own']);
+}));
+
+test('a file has one instance per site, options and fields', (t) => withSite(t, async ({ apply, gateway }) => {
+    const count = (fields) => ({ module: { payloadFile: './count.js', ...fields } });
+    const below = (path, block) => ({ [`${path}/**`]: block, [`${path}/x`]: { tags: ['x'] } });
+    const site = {
+        '/a': './count.js', '/b': './count.js', '/c': { module: ['./request.js', './count.js'] },
+        '/d': count({ options: { word: 'd' } }), '/e': count({ options: { word: 'd' } }), '/f': count({ options: { word: 'f' } }),
+        '/g': count({ limits: { cpu: '90ms' } }), '/h': './slow.js', '/i': './slow.js',
+        ...below('/named', count({ name: 'named' })), ...below('/route', count({ scope: 'route' })),
+    };
+    const stored = { name: 'stored', payloadFile: './count.js' };
+    await apply(site, { modules: [stored], sites: { 'http://app.test': site, 'http://two.test': { '/a': './count.js', '/named': count({ name: 'named' }), '/s': { modules: ['stored'] }, '/t': { modules: ['stored'] } } } });
+    const counts = async (Host, ...paths) => {
+        const found = [];
+        for (const path of paths) found.push((await gateway.proxy(path, { headers: { Host } })).json[0]);
+        return found;
+    };
+    assert.deepEqual(await counts('app.test', '/a', '/b', '/c', '/d', '/e', '/f', '/g', '/h', '/i'), [1, 2, 3, 1, 2, 1, 1, 1, 2]);
+    assert.deepEqual(await counts('app.test', '/named/', '/named/x', '/route/', '/route/x'), [1, 2, 1, 1]);
+    assert.deepEqual(await counts('two.test', '/a', '/named', '/s', '/t'), [1, 1, 1, 1]);
+}));
+
+test('people see the path of a file, and its stored name stays', (t) => withSite(t, async ({ apply, get, gateway, upstream }) => {
+    await apply({ upstream, '/a': { module: ['./request.js', './src/fails.js'] }, '/b': './src/fails.js', '/c': './choose.js' });
+    const run = async (...args) => (await dgate('.', ['--admin', gateway.adminUrl, '-o', 'table', ...args])).stdout;
+    const data = async (path) => (await gateway.admin('GET', `/api/v1/${path}`)).json.data;
+    assert.deepEqual([(await get('/a')).status, (await get('/b')).status], [500, 500]);
+    await until('the failures', async () => (await data('logs?module=./src/fails.js')).length === 4 && (await data('failures')).length === 2);
+    const lines = await data('logs?module=src/fails.js');
+    assert.deepEqual(lines.map((l) => [l.moduleFile, l.line]), [2, 3, 2, 3].map((line) => ['src/fails.js', line]));
+    assert.match(lines.map((l) => l.module).join(' '), /^(app\.test_module-[0-9a-f]{8}) \1 (app\.test_b\S*) \2$/);
+    for (const args of [['logs', 'src/fails.js'], ['failures'], ['stats', 'module']]) {
+        const text = await run(...args);
+        assert.match(text, /src\/fails\.js/);
+        assert.doesNotMatch(text, /_module-/);
+    }
+    const [{ route }] = lines;
+    const status = await data(`route-status/default/${route}`);
+    assert.deepEqual(Object.values(status.moduleFiles), ['request.js', 'src/fails.js']);
+    assert.deepEqual(status.chain.steps.flatMap((step) => step.moduleFile ?? []), ['request.js', 'src/fails.js']);
+    const trace = run('trace', route, '--count', '1');
+    let text;
+    void trace.then((output) => (text = output));
+    await until('the trace', async () => (await get('/a')) && text !== undefined);
+    assert.match(text, /module src\/fails\.js/);
+
+    const isUnused = async () => (await data('doctor')).some((f) => f.check === 'service_unused' && f.name === 'other');
+    assert.ok(await isUnused());
+    await get('/c');
+    await until('the request is counted', async () => !(await isUnused()));
 }));

@@ -4,6 +4,7 @@
 
 #include "config/file/origins.h"
 #include "config/file/sites/site_address.h"
+#include "config/file/sites/site_modules.h"
 #include "config/file/sites/site_target.h"
 #include "config/model/fields/fields.h"
 #include "core/codec/json/json_access.h"
@@ -103,4 +104,13 @@ void file_canaries_expand(json_t *tree, const char *dir, json_t *origins)
         json_decref(path);
     }
     json_decref(index);
+}
+
+void file_canaries_tag(json_t *tree, json_t *file_tags)
+{
+    json_each (module, fields_member(tree, "modules")) {
+        const char *key = json_is_object(module) ? canary_key(module) : NULL;
+        if (key != NULL)
+            site_modules_tag_canary(file_tags, module, json_text_member(module, key));
+    }
 }

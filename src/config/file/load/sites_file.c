@@ -8,6 +8,7 @@
 #include "config/file/load/wrangler_projects.h"
 #include "config/file/origins.h"
 #include "config/file/sites/site_hints.h"
+#include "config/file/sites/site_modules.h"
 #include "config/model/fields/fields.h"
 #include "core/base/file.h"
 #include "core/codec/json/json_access.h"
@@ -46,6 +47,9 @@ struct sites sites_file_expand(json_t *tree, const char *path, struct report *r)
     sites_merge(tree, &s);
     r->origins = s.origins;
     file_canaries_expand(tree, real != NULL ? real : dir, s.origins);
+    file_canaries_tag(tree, s.file_tags);
+    if (r->is_applied)
+        site_modules_add_tags(s.file_tags, fields_member(tree, "modules"));
     wrangler_projects_expand(tree, !has_dirs, r);
     s.route_count = json_array_size(fields_member(tree, "routes"));
     s.lines = locate_routes(fields_member(tree, "routes"), r);
@@ -83,6 +87,8 @@ json_t *sites_file_finish_packed(struct sites *s, struct report *r)
         origins_pack(s->lines, s->origins, r->file, line_of, r);
         (void)json_object_clear(s->origins);
         json_put_shared(s->lines, SITES_LATE_TAGS, s->late_tags);
+        if (json_object_size(s->file_tags) > 0)
+            json_put_shared(s->lines, SITES_FILE_TAGS, s->file_tags);
     }
     return sites_file_finish(s, r);
 }

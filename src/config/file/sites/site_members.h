@@ -5,8 +5,9 @@
 #define CONFIG_FILE_SITES_SITE_MEMBERS_H
 
 #include "config/file/sites/site_output.h"
+#include "config/model/modules/module_file.h"
 
-#define SITE_MEMBERS_TAG "from-site:" /* starts the tag */
+#define SITE_MEMBERS_TAG MODULE_FILE_SITE_TAG /* starts the tag */
 
 /* Returns true if a route is under a direct guard. */
 bool site_members_is_guarded(const json_t *route);

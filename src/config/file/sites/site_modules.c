@@ -3,7 +3,9 @@
 #include "config/file/sites/site_address.h"
 #include "config/file/sites/site_short.h"
 #include "config/file/sites/site_target.h"
+#include "config/file/wrangler_file.h"
 #include "config/model/fields/fields.h"
+#include "config/model/modules/module_file.h"
 #include "core/codec/json/json_access.h"
 
 /* One entry of a setting. */
@@ -14,12 +16,27 @@ struct use {
     bool is_guard;
 };
 
+static json_t *key_of(struct str ns, struct str name)
+{
+    return json_sprintf("%s/%.*s", ns.len > 0 ? ns.p : "default", STR_ARG(name));
+}
+
+static json_t *key_beside(const json_t *module, struct str name)
+{
+    return key_of(json_text_str(fields_member(module, "namespace")), name);
+}
+
+static json_t *key_of_module(const json_t *module)
+{
+    return key_beside(module, json_text_str(fields_member(module, "name")));
+}
+
 /* Returns the module of that name, which its first use adds. */
 static struct site_output_entry module_of(const struct use *u, const char *name, json_t *file)
 {
     struct site_output *out = u->d->out;
     const struct str ns = json_text_str(u->d->ns != NULL ? u->d->ns->value : NULL);
-    json_t *key = json_sprintf("%s/%s", ns.len > 0 ? ns.p : "default", name);
+    json_t *key = key_of(ns, str_of(name));
     const json_t *known = json_object_get(out->modules, json_string_value(key));
     const size_t index = known != NULL ? (size_t)json_integer_value(known)
                                        : json_array_size(json_object_get(out->document, "modules"));
@@ -85,6 +102,9 @@ static json_t *add_module(const struct use *u, json_t *file, const json_t *given
     const struct site_output_entry e =
         module_of(u, given != NULL ? json_string_value(given) : name, file);
     check_same_file(u, &e, file);
+    json_auto_t *named = given != NULL ? key_of_module(e.fields) : NULL;
+    if (named != NULL)
+        json_put_bool(e.out->named, json_string_value(named), true);
     json_each_member (key, value, fields)
         add_field(u, &e, key, value);
     return json_object_get(e.fields, "name");
@@ -164,4 +184,58 @@ void site_modules_read_guard(const struct site_direct_reader *d, struct site_blo
                              struct site_block_setting *guard)
 {
     read_list((struct use){d, .is_guard = true}, b, guard);
+}
+
+/* --- file tags --- */
+
+static bool has_route_scope(const json_t *module)
+{
+    return str_eq_nocase(json_text_str(fields_member(module, "scope")), STR("route"));
+}
+
+static void put_tag(json_t *tags, const json_t *module, enum module_file_use use)
+{
+    const struct str path = json_text_str(fields_member(module, "payloadFile"));
+    json_auto_t *key = key_of_module(module);
+    json_auto_t *tag = wrangler_file_matches(path) ? NULL : module_file_tag(use, path);
+    if (key != NULL && tag != NULL)
+        json_put_shared(tags, json_string_value(key), tag);
+}
+
+json_t *site_modules_tags(const struct site_output *out)
+{
+    json_t *tags = json_object();
+    json_each (module, json_object_get(out->document, "modules")) {
+        json_auto_t *key = key_of_module(module);
+        const bool is_named = json_object_get(out->named, json_string_value(key)) != NULL;
+        if (!has_route_scope(module))
+            put_tag(tags, module, is_named ? MODULE_FILE_NAMED : MODULE_FILE_SITE);
+        else if (!is_named)
+            put_tag(tags, module, MODULE_FILE_ROUTE);
+    }
+    return tags;
+}
+
+const char *site_modules_tag_of(const json_t *tags, const json_t *module)
+{
+    json_auto_t *key = json_object_size(tags) > 0 ? key_of_module(module) : NULL;
+    return key != NULL ? json_string_value(json_object_get(tags, json_string_value(key))) : NULL;
+}
+
+void site_modules_tag_canary(json_t *tags, const json_t *canary, struct str stable)
+{
+    json_auto_t *key = key_beside(canary, stable);
+    const json_t *tag = json_object_get(tags, json_string_value(key));
+    const enum module_file_use use = module_file_parse(json_text_str(tag)).use;
+    if ((use == MODULE_FILE_SITE || use == MODULE_FILE_NAMED) && !has_route_scope(canary))
+        put_tag(tags, canary, MODULE_FILE_NAMED);
+}
+
+void site_modules_add_tags(const json_t *tags, json_t *modules)
+{
+    json_each (module, modules) {
+        const char *tag = site_modules_tag_of(tags, module);
+        if (tag != NULL)
+            site_output_tag(module, tag);
+    }
 }

@@ -12,4 +12,17 @@ void site_modules_read(const struct site_direct_reader *d, struct site_block *b,
 void site_modules_read_guard(const struct site_direct_reader *d, struct site_block *b,
                              struct site_block_setting *guard);
 
+/* File tags are those of config/model/modules/module_file.h, in an object by module. This returns a
+ * new one for the modules that the sites have made. */
+json_t *site_modules_tags(const struct site_output *out) __attribute__((warn_unused_result));
+
+/* Returns the tag of an entry of a file's modules, or NULL. */
+const char *site_modules_tag_of(const json_t *tags, const json_t *module);
+
+/* Lets a canary share its instance as its stable module does. */
+void site_modules_tag_canary(json_t *tags, const json_t *canary, struct str stable);
+
+/* Gives each module of the list its tag. */
+void site_modules_add_tags(const json_t *tags, json_t *modules);
+
 #endif

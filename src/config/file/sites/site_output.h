@@ -12,6 +12,7 @@ struct site_output {
     json_t *origins;
     json_t *notes;
     json_t *late_tags;
+    json_t *named;       /* the set of the keys of modules, for those that the user named */
     json_t *modules;     /* "NAMESPACE/NAME" -> its index in the document */
     json_t *elements;    /* key of "proxy" -> the set of the elements that document has for it */
     json_t *catch_alls;  /* namespace -> the host of a site in it that has a route for all paths */

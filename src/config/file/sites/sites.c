@@ -10,6 +10,7 @@
 #include "config/file/sites/site_groups.h"
 #include "config/file/sites/site_identity.h"
 #include "config/file/sites/site_key.h"
+#include "config/file/sites/site_modules.h"
 #include "config/file/sites/site_shapes.h"
 #include "config/model/fields/scalar.h"
 #include "config/model/routes/site_wildcard.h"
@@ -359,7 +360,7 @@ struct sites sites_expand(json_t *file, const char *dir, sites_substitute_fn sub
     struct expansion x = {
         .out = {file, dir, r, .document = json_object(), .origins = json_object(),
                 .notes = json_object(), .late_tags = json_array(), .modules = json_object(),
-                .elements = json_object(), .catch_alls = json_object(),
+                .named = json_object(), .elements = json_object(), .catch_alls = json_object(),
                 .plain_hosts = json_object()},
         .claims = json_object(),
         .addresses = json_array(),
@@ -376,7 +377,9 @@ struct sites sites_expand(json_t *file, const char *dir, sites_substitute_fn sub
     hmap_finish(&x.by_name);
     vec_finish(&x.hosts);
     free(x.shared_place);
+    json_t *file_tags = site_modules_tags(&x.out);
     json_decref(x.out.modules);
+    json_decref(x.out.named);
     json_decref(x.out.elements);
     json_decref(x.out.catch_alls);
     json_decref(x.out.plain_hosts);
@@ -388,7 +391,8 @@ struct sites sites_expand(json_t *file, const char *dir, sites_substitute_fn sub
                           .origins = x.out.origins,
                           .addresses = x.addresses,
                           .notes = x.out.notes,
-                          .late_tags = x.out.late_tags};
+                          .late_tags = x.out.late_tags,
+                          .file_tags = file_tags};
 }
 
 void sites_finish(struct sites *s)
@@ -399,6 +403,7 @@ void sites_finish(struct sites *s)
     json_decref(s->lines);
     json_decref(s->notes);
     json_decref(s->late_tags);
+    json_decref(s->file_tags);
     json_decref(s->addresses);
     *s = (struct sites){0};
 }

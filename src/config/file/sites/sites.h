@@ -8,6 +8,7 @@
 
 /* The member of config.origins that has the late_tags. */
 #define SITES_LATE_TAGS "lateTags"
+#define SITES_FILE_TAGS "fileTags" /* likewise */
 
 struct sites {
     /* {"proxy": {...}, "domains": [...], ...}, with only the keys of "proxy" that the file lacks */
@@ -21,6 +22,7 @@ struct sites {
      * stored hashes of the server's file leave out the tag of a site with one host and no direct
      * setting, so the server adds it only when it writes (control/file_sync/init_sites.h). */
     json_t *late_tags;
+    json_t *file_tags;  /* the late tags of modules (config/file/sites/site_modules.h) */
     size_t route_count; /* at the top level after the merge, which its loader sets */
 };
 

@@ -117,7 +117,8 @@ static const struct fields_field module_fields[] = {
      .default_int = MODEL_MODULE_SCOPE_ROUTE,
      .choices = module_scopes,
      .doc = "route: each route has its own instance of the module, with its own top-level "
-            "variables; namespace: all routes share one"},
+            "variables; namespace: all routes share one. Without it, a file that a site lists has "
+            "one per site"},
     BOOL_FIELD("background", NULL, module.background, .output = FIELDS_OMIT_EMPTY,
                .doc = "its timers outlive their request, and end with the module's instance"),
     BOOL_FIELD("workersMode", "workers_mode", module.is_worker, .output = FIELDS_OMIT_EMPTY,

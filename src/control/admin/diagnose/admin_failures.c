@@ -6,6 +6,7 @@
 #include "control/admin/admin_response.h"
 #include "control/admin/diagnose/node_gather.h"
 #include "control/admin/diagnose/source_objects.h"
+#include "control/admin/module_labels.h"
 #include "control/module_logs/journal_filter.h"
 #include "core/base/now.h"
 #include "core/base/time_units.h"
@@ -160,6 +161,7 @@ static void reply(struct admin_request *rq, const struct admin_node_call_result 
     while (json_array_size(items) > page.limit)
         (void)json_array_remove(items, json_array_size(items) - 1);
     source_objects_add(rq->admin->options.store, items);
+    module_labels_add_all(rq->admin->options.store, items);
     node_gather_reply(rq, 200, items, json_array_size(items), others);
 }
 

@@ -17,6 +17,7 @@
 #include "control/admin/diagnose/node_gather.h"
 #include "control/admin/diagnose/source_objects.h"
 #include "control/admin/diagnose/traffic_checks.h"
+#include "control/admin/module_labels.h"
 #include "core/base/container.h"
 #include "core/base/mem.h"
 #include "core/base/now.h"
@@ -237,6 +238,7 @@ static void reply(struct admin_request *rq, const struct admin_node_call_result 
         json_t *merged = findings_merge(f.items, &f.omitted);
         if (is_by_cause(rq))
             finding_causes_join(o->store, merged);
+        module_labels_add_all(o->store, merged);
         node_gather_reply(rq, 200, merged, json_array_size(merged) + f.omitted, others);
     }
     json_decref(f.items);

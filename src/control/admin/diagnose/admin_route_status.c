@@ -11,7 +11,9 @@
 #include "control/admin/diagnose/route_guards.h"
 #include "control/admin/diagnose/route_health.h"
 #include "control/admin/diagnose/route_targets.h"
+#include "control/admin/module_labels.h"
 #include "control/admin/resources/admin_stored.h"
+#include "core/base/container.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
 #include "state/change/stored_resource.h"
@@ -19,6 +21,7 @@
 enum { KEY_SIZE = 2 * MODEL_NAME_MAX + 2 };
 
 struct listing {
+    struct module_labels labels;
     const struct admin_options *options;
     json_t *health; /* by key_of(), and by route_health_digest() */
     struct route_guards guards;
@@ -77,6 +80,23 @@ static void add_strings(struct model_strings *list, const json_t *array)
     }
 }
 
+/* Sets "moduleFiles" if the route lists files of a site. */
+static void add_files(struct listing *l, json_t *row, const json_t *route, struct str ns)
+{
+    static const char *const lists[] = {"guards", "modules"};
+    l->labels.read = l->guards.read;
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+        json_each (use, json_object_get(route, lists[i])) {
+            const struct str name =
+                json_is_string(use) ? json_text_str(use) : json_text_member(use, "name");
+            json_t *path = module_labels_find(&l->labels, ns, name);
+            if (path != NULL)
+                json_put_shared(json_ensure_object(row, "moduleFiles"), name.p, path);
+        }
+    }
+    module_labels_add(&l->labels, row, ns);
+}
+
 static json_t *row_of(struct listing *l, const struct model_ref *ref, struct str value)
 {
     char key[KEY_SIZE];
@@ -110,6 +130,7 @@ static json_t *row_of(struct listing *l, const struct model_ref *ref, struct str
     json_t *site = l->options->site_of != NULL ? l->options->site_of(l->options->user, ref) : NULL;
     if (site != NULL)
         json_put(row, "site", site);
+    add_files(l, row, route, ref->ns);
     json_decref(route);
     return row;
 }
@@ -153,6 +174,7 @@ static void reply_list(struct admin_request *rq, const struct admin_node_call_re
     node_gather_each(l.guards.read, args, MODEL_ROUTE, on_route, &l);
     store_read_close(l.guards.read);
     route_guards_finish(&l.guards);
+    module_labels_finish(&l.labels);
     json_decref(l.health);
     json_decref(args);
     node_gather_reply(rq, 200, l.rows, l.count, others);
@@ -189,6 +211,7 @@ static void reply_one(struct admin_request *rq, const struct admin_node_call_res
         l.health = worst_health(rq, others);
         json_t *row = row_of(&l, &ref, value);
         json_put(row, "chain", route_chain_describe(rq, l.guards.read, route));
+        module_labels_add(&l.labels, json_object_get(row, "chain"), ref.ns);
         node_gather_reply(rq, 200, row, 0, others);
     } else if (exists) {
         admin_stored_reply_unreadable(rq, &ref);
@@ -197,6 +220,7 @@ static void reply_one(struct admin_request *rq, const struct admin_node_call_res
     }
     store_read_close(l.guards.read);
     route_guards_finish(&l.guards);
+    module_labels_finish(&l.labels);
     json_decref(l.health);
     model_destroy(route);
 }

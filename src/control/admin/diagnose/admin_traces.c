@@ -8,6 +8,7 @@
 #include "control/admin/diagnose/source_objects.h"
 #include "control/admin/diagnose/trace_input.h"
 #include "control/admin/diagnose/trace_sessions.h"
+#include "control/admin/module_labels.h"
 #include "control/admin/resources/admin_stored.h"
 #include "core/base/log.h"
 #include "core/codec/json/json_access.h"
@@ -188,6 +189,7 @@ static void reply(struct admin_request *rq, const struct admin_node_call_result 
     while (json_array_size(requests) > count)
         (void)json_array_remove(requests, count);
     source_objects_add(rq->admin->options.store, requests);
+    module_labels_add_all(rq->admin->options.store, requests);
     const bool is_complete = json_array_size(requests) == count;
     if (is_recording(session) && (is_complete || is_stop(rq)))
         stop_everywhere(rq);

@@ -20,6 +20,7 @@
 #include "control/admin/diagnose/node_gather.h"
 #include "control/admin/diagnose/route_guards.h"
 #include "control/admin/diagnose/shadow_check.h"
+#include "control/telemetry/named_series.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
 #include "state/change/gaps/gap_claims.h"
@@ -30,6 +31,7 @@ enum { KEY_SIZE = 1200 };
 struct job {
     struct store_read *read;
     struct node_segment *node;
+    struct named_series *series; /* may be NULL */
     struct findings *findings;
     struct host_checks *hosts;
     struct route_guards guards;
@@ -85,6 +87,16 @@ static void note_services(struct job *j, const struct model_route *r)
         policies_each_reference(backends_at(r, i).policies, note_service, j);
 }
 
+/* A module may choose a service that no route names. */
+static bool has_had_requests(const struct job *j, const struct model_ref *ref)
+{
+    const struct named_series_name name = {NODE_SERIES_SERVICE, ref->ns, ref->name};
+    struct node_series_sums sums = {0};
+    if (j->series != NULL)
+        named_series_read(j->series, &name, &sums);
+    return sums.active > 0 || node_histogram_count(sums.durations) > 0;
+}
+
 /* A shared service may have users in namespaces that the caller cannot read. */
 static void on_service(void *user, const struct model_ref *ref, struct str value)
 {
@@ -92,7 +104,7 @@ static void on_service(void *user, const struct model_ref *ref, struct str value
     char qualified[KEY_SIZE];
     (void)snprintf(qualified, sizeof(qualified), "%.*s/%.*s", STR_ARG(ref->ns), STR_ARG(ref->name));
     if (json_object_getn(j->used_services, ref->name.p, ref->name.len) != NULL ||
-        json_object_get(j->used_services, qualified) != NULL)
+        json_object_get(j->used_services, qualified) != NULL || has_had_requests(j, ref))
         return;
     struct model_resource *r = admin_lookup_decode(MODEL_SERVICE, value);
     if (r != NULL && r->service.shared_with.n == 0)
@@ -288,6 +300,7 @@ void config_checks_run(struct store_read *read, const json_t *args, const struct
 {
     struct job j = {.read = read,
                     .node = o->node,
+                    .series = o->node != NULL ? named_series_open(o->node) : NULL,
                     .findings = f,
                     .hosts = host_checks_create(read, o->default_namespace),
                     .server = o->server,
@@ -297,5 +310,6 @@ void config_checks_run(struct store_read *read, const json_t *args, const struct
     node_gather_each(read, args, MODEL_NAMESPACE, on_namespace, &j);
     route_guards_finish(&j.guards);
     host_checks_destroy(j.hosts);
+    named_series_close(j.series);
     json_decref(j.claims);
 }

@@ -8,6 +8,7 @@
 #include "control/admin/diagnose/job_checks.h"
 #include "control/admin/diagnose/node_gather.h"
 #include "control/admin/diagnose/route_health.h"
+#include "control/admin/module_labels.h"
 #include "control/admin/resources/canary_reports.h"
 #include "control/admin/status/admin_health.h"
 #include "core/base/now.h"
@@ -126,14 +127,21 @@ static void check_routes(struct job *j)
 static json_t *add_breaker_finding(struct job *j, const struct model_ref *ref,
                                    const struct node_breakers_info *info)
 {
+    char module[MODEL_NAME_MAX + 1];
+    struct module_labels labels = {.read = j->read};
+    const char *path =
+        json_string_value(module_labels_find(&labels, ref->ns, str_of(info->module)));
+    (void)snprintf(module, sizeof(module), "%.*s", MODEL_NAME_MAX,
+                   path != NULL ? path : info->module);
+    module_labels_finish(&labels);
     if (info->clients > 0) {
         return findings_add(&j->findings, FINDINGS_MODULE_CLIENTS_BLOCKED, findings_subject_of(ref),
                             "module %s is disabled for %u of its clients: their calls keep "
                             "exceeding a limit",
-                            info->module, (unsigned)info->clients);
+                            module, (unsigned)info->clients);
     }
     return findings_add(&j->findings, FINDINGS_MODULE_DISABLED, findings_subject_of(ref),
-                        "module %s is disabled: it hung or crashed a worker %u times", info->module,
+                        "module %s is disabled: it hung or crashed a worker %u times", module,
                         (unsigned)info->count);
 }
 

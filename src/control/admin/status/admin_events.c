@@ -10,6 +10,7 @@
 #include "control/admin/admin_sse.h"
 #include "control/admin/auth/admin_account_cache.h"
 #include "control/admin/auth/admin_authn.h"
+#include "control/admin/module_labels.h"
 #include "control/admin/status/admin_log_filter.h"
 #include "control/admin/status/admin_log_poll.h"
 #include "control/admin/status/admin_node_logs.h"
@@ -61,6 +62,8 @@ struct admin_events {
     struct ilist_node node; /* in admin->events */
     struct admin *admin;
     struct admin_sse *stream;
+    struct module_labels labels;
+    uint64_t labels_window;     /* in which they were read */
     struct str author;          /* borrowed from the request */
     struct fair_pool_item slot; /* used only in reserve_slot() */
     bool is_evicted;            /* it is ending, and no longer counts */
@@ -96,9 +99,24 @@ static const char *write_id(const struct admin_events *e, char out[ID_SIZE])
     return out;
 }
 
+static void add_module_file(struct admin_events *e, json_t *line)
+{
+    struct err why = {0};
+    const uint64_t window = loop_now_ms(e->admin->options.loop) / GREP_WINDOW_MS;
+    if (e->labels_window != window)
+        module_labels_finish(&e->labels);
+    e->labels_window = window;
+    if (store_read_begin(e->admin->options.store, &e->labels.read, &why) != ERR_OK)
+        return;
+    module_labels_add(&e->labels, line, STR(""));
+    store_read_close(e->labels.read);
+}
+
 static void send_event(struct admin_events *e, bool is_backlog, const char *name, json_t *data)
 {
     char id[ID_SIZE];
+    if (strcmp(name, "log") == 0)
+        add_module_file(e, data);
     if (is_backlog)
         admin_sse_send_backlog(e->stream, write_id(e, id), name, data);
     else
@@ -384,6 +402,7 @@ static void cleanup(struct admin_request *rq)
     timeout_finish(&e->expiry);
     journal_filter_finish(&e->filter);
     json_decref(e->roles);
+    module_labels_finish(&e->labels);
     admin_sse_destroy(e->stream);
     free(e);
 }

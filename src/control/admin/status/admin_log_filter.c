@@ -1,9 +1,12 @@
 #include "control/admin/status/admin_log_filter.h"
 
+#include "control/admin/admin_authz.h"
 #include "control/admin/admin_query.h"
 #include "control/admin/admin_response.h"
+#include "control/admin/module_labels.h"
 #include "core/base/mem.h"
 #include "core/codec/url.h"
+#include "state/change/stored_resource.h"
 
 enum { MODULES_MAX = 100 }; /* each one is compared with each line of the journal */
 
@@ -31,6 +34,48 @@ static void read_modules(const struct admin_request *rq, struct model_strings *r
     buf_finish(&name);
 }
 
+/* A search for the modules that sites have made of a file. */
+struct search {
+    const struct admin_request *rq;
+    const char *ns; /* NULL: any */
+    struct str path;
+    struct model_strings *names;
+};
+
+static bool on_module(void *user, struct str key, struct str value)
+{
+    struct search *s = user;
+    struct model_ref ref;
+    if (model_key_parse(key, &ref) && (s->ns == NULL || str_eq(ref.ns, str_of(s->ns))) &&
+        admin_authz_can_list(s->rq, key) &&
+        (str_eq(ref.name, s->path) || module_labels_is_file(value, s->path)))
+        vec_push(s->names, mem_dup(ref.name.p, ref.name.len));
+    return true;
+}
+
+/* Replaces each path by the names of its modules. */
+static void resolve_paths(const struct admin_request *rq, struct journal_filter *f)
+{
+    struct store_read *read = NULL;
+    struct err e = {0};
+    struct model_strings names = {0};
+    if (f->modules.n == 0 || store_read_begin(rq->admin->options.store, &read, &e) != ERR_OK)
+        return;
+    for (size_t i = 0; i < f->modules.n; i++) {
+        const struct str given = str_of(f->modules.v[i]);
+        const size_t before = names.n;
+        struct search s = {rq, f->ns, str_skip(given, str_starts(given, STR("./")) ? 2 : 0),
+                           &names};
+        if (str_contains(given, STR(".")))
+            stored_resource_each_of_kind(read, MODEL_MODULE, on_module, &s);
+        if (names.n == before)
+            vec_push(&names, mem_strdup(given.p));
+    }
+    store_read_close(read);
+    model_strings_finish(&f->modules);
+    f->modules = names;
+}
+
 bool admin_log_filter_read(struct admin_request *rq, struct journal_filter *ret)
 {
     const struct str level = admin_request_param(rq, ADMIN_REQUEST_LEVEL);
@@ -53,6 +98,7 @@ bool admin_log_filter_read(struct admin_request *rq, struct journal_filter *ret)
     } else if (grep.len > 0 && journal_filter_grep(ret, grep, &e) != ERR_OK) {
         admin_response_error(rq, ADMIN_CODE_INVALID_PARAMETER, "grep: %s", e.msg);
     } else {
+        resolve_paths(rq, ret);
         return true;
     }
     return false;

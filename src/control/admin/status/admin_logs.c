@@ -3,6 +3,7 @@
 #include "config/model/modules/builtin_modules.h"
 #include "control/admin/admin_authz.h"
 #include "control/admin/admin_response.h"
+#include "control/admin/module_labels.h"
 #include "control/admin/status/admin_log_filter.h"
 #include "control/admin/status/admin_node_logs.h"
 #include "control/module_logs/journal.h"
@@ -117,6 +118,7 @@ static void reply(struct admin_request *rq, struct journal_filter *f, size_t lim
                              (json_int_t)json_array_size(lines), "dropped",
                              (json_int_t)journal_lost(j), "status_code", 200, "success", 1);
     add_others(body, limit, others);
+    module_labels_add_all(rq->admin->options.store, lines);
     json_t *unknown = find_unknown(rq, f, others);
     if (json_array_size(unknown) > 0)
         json_put_shared(body, "unknown", unknown);

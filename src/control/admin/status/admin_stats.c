@@ -10,6 +10,7 @@
 #include "control/admin/admin_request.h"
 #include "control/admin/admin_response.h"
 #include "control/admin/admin_share.h"
+#include "control/admin/module_labels.h"
 #include "control/admin/resources/admin_stored.h"
 #include "control/admin/resources/canary_reports.h"
 #include "control/admin/status/admin_stats_history.h"
@@ -155,6 +156,17 @@ static json_t *with_verdicts(json_t *row, const json_t *reports)
     return row;
 }
 
+static json_t *with_file(json_t *row, struct store_read *read, const struct model_ref *ref)
+{
+    struct module_labels labels = {.read = read};
+    json_t *path =
+        ref->kind == MODEL_MODULE ? module_labels_find(&labels, ref->ns, ref->name) : NULL;
+    if (path != NULL)
+        json_put_shared(row, "moduleFile", path);
+    module_labels_finish(&labels);
+    return row;
+}
+
 static json_t *reports_for(const struct admin_request *rq, struct store_read *read,
                            enum node_series_kind kind)
 {
@@ -199,7 +211,8 @@ static json_t *list_kind(const struct admin_request *rq, const struct named_seri
         const struct named_series_name name = name_of(kind, &l.v[i].ref);
         struct node_series_sums sums = {0};
         named_series_read(s, &name, &sums);
-        json_push(array, with_verdicts(row_of(rq, s, &name, &sums), reports));
+        json_t *row = with_file(row_of(rq, s, &name, &sums), read, &l.v[i].ref);
+        json_push(array, with_verdicts(row, reports));
     }
     json_decref(reports);
     if (l.ns.len == 0 && page->offset + page->limit >= l.n)
@@ -262,7 +275,8 @@ static void reply_one(struct admin_request *rq, const struct named_series *s,
         struct node_series_sums sums = {0};
         named_series_read(s, &name, &sums);
         json_t *reports = reports_for(rq, read, kind);
-        admin_response_data(rq, 200, with_verdicts(row_of(rq, s, &name, &sums), reports));
+        json_t *row = with_file(row_of(rq, s, &name, &sums), read, &ref);
+        admin_response_data(rq, 200, with_verdicts(row, reports));
         json_decref(reports);
     }
 }

@@ -30,7 +30,8 @@ bool log_text_add_time(struct buf *b, struct str text)
 static bool add_location(struct buf *b, const json_t *line, const char *source)
 {
     const struct str ns = json_text_member(line, "namespace");
-    const struct str module = json_text_member(line, "module");
+    const struct str path = json_text_member(line, "moduleFile");
+    const struct str module = path.len > 0 ? path : json_text_member(line, "module");
     const struct str file = json_text_member(line, "file");
     bool ok = true;
     if (module.len == 0)

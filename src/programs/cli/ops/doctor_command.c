@@ -54,8 +54,10 @@ static void print_finding(const json_t *f)
     const char *severity = json_get_text(f, "severity");
     const char *kind = json_get_text(f, "kind");
     const char *node = json_get_text(f, "node");
-    const char *subject = strcmp(kind, "namespace") == 0 ? json_get_text(f, "name")
-                                                         : report_text_name(f, "name", name);
+    const bool is_file = strcmp(kind, "module") == 0 && json_object_get(f, "moduleFile") != NULL;
+    const char *subject = strcmp(kind, "namespace") == 0
+                              ? json_get_text(f, "name")
+                              : report_text_name(f, is_file ? "moduleFile" : "name", name);
     report_text_print(strcmp(severity, "error") == 0 ? TERMINAL_RED : TERMINAL_BOLD, INDENT,
                       "%-*s%s%s%s (%s%s%s)", INDENT, severity, kind, subject[0] != '\0' ? " " : "",
                       subject, json_get_text(f, "check"), node[0] != '\0' ? ", on node " : "",

@@ -36,7 +36,8 @@ static const struct usage USAGE = {
     .program = "dgate logs",
     .synopsis = "[MODULE]... [OPTION]...",
     .summary = "show module output and errors",
-    .text = "The default is all modules. Use --namespace to filter by namespace. --output json "
+    .text = "MODULE is a name, or the path of a file that a site lists. The default is all "
+            "modules. Use --namespace to filter by namespace. --output json "
             "prints one JSON object per line.",
     .options = OPTIONS,
     .option_count = ARRAY_LEN(OPTIONS),

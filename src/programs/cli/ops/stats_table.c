@@ -91,8 +91,11 @@ static void add_bytes(struct table *t, double n, uint64_t seconds)
 static void add_name(struct table *t, const json_t *row)
 {
     const struct str ns = json_text_member(row, "namespace");
-    const struct str base_name = json_text_member(row, "name");
-    char *name = mem_printf("%.*s%s%.*s", STR_ARG(ns), ns.len > 0 ? "/" : "", STR_ARG(base_name));
+    const struct str file = json_text_member(row, "moduleFile");
+    const struct str base_name = file.len > 0 ? file : json_text_member(row, "name");
+    const char *separator = file.len > 0 ? " " : "/";
+    char *name =
+        mem_printf("%.*s%s%.*s", STR_ARG(ns), ns.len > 0 ? separator : "", STR_ARG(base_name));
     table_add(t, str_of(name));
     free(name);
 }

@@ -66,7 +66,8 @@ static void print_changes(const json_t *changes)
 static void print_step(const json_t *step, const json_t *failure, bool with_headers)
 {
     const char *type = json_get_text(step, "type");
-    const char *name = json_get_text(step, "name");
+    const char *file = json_get_text(step, "moduleFile");
+    const char *name = file[0] != '\0' ? file : json_get_text(step, "name");
     const char *phase = json_get_text(step, "phase");
     const char *path = json_get_text(step, "path");
     const char *code = json_get_text(step, "code");

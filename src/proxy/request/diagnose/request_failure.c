@@ -224,7 +224,8 @@ static void describe_status(const struct proxy_request *r, struct request_failur
     } else if (is_module) {
         set_cause(f, "module_status", "module");
         f->entry.name = r->modules->outcome.module;
-        set_reason(f, "module %.*s responded with %u", STR_ARG(f->entry.name), status);
+        set_reason(f, "module %.*s responded with %u",
+                   STR_ARG(catalog_route_module_label(r->route, f->entry.name)), status);
     } else {
         set_cause(f, "policy_status", "policy");
         f->entry.name = deciding_policy(r);

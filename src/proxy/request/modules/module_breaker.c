@@ -45,8 +45,9 @@ static const char *format_message(struct proxy_request *r, const struct node_bre
     char since[NOW_RFC3339_SIZE];
     char text[TEXT_MAX];
     now_rfc3339((int64_t)info->since_ms, since);
-    (void)snprintf(text, sizeof(text), "module %s of route %s is disabled since %s: %u %s",
-                   info->module, info->route, since, (unsigned)info->count,
+    (void)snprintf(text, sizeof(text), "module %.*s of route %s is disabled since %s: %u %s",
+                   STR_ARG(catalog_route_module_label(r->route, str_of(info->module))), info->route,
+                   since, (unsigned)info->count,
                    is_for_all ? "workers hung in it and were killed"
                               : "of its calls exceeded a limit for this client; other clients are "
                                 "not affected");

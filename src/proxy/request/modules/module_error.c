@@ -10,19 +10,21 @@
 /* Removes the leading source location from *text and returns it. If it lies in a module that the
  * failed one imports, that module becomes the file. A load error names its module only in the
  * location, so *module is set from it. */
-static struct source_location take_location(const struct model_route *route, struct str *text,
+static struct source_location take_location(const struct catalog_route *r, struct str *text,
                                             struct str *module)
 {
+    const struct model_route *route = catalog_route_listing(r);
     const struct str whole = *text;
     struct source_location at = {0};
-    if (source_location_parse(text, *module, &at))
+    if (source_location_parse(text, catalog_route_module_label(r, *module), &at))
         return at;
     for (size_t i = 0; i < route->modules.n; i++) {
         const struct str name = str_of(route->modules.v[i]);
-        if (!source_location_parse(text, name, &at))
+        const struct str label = catalog_route_module_label(r, name);
+        if (!source_location_parse(text, label, &at))
             continue;
         if (module->len > 0)
-            at.file = str_slice(whole, 0, name.len + (at.file.len > 0 ? 1 + at.file.len : 0));
+            at.file = str_slice(whole, 0, label.len + (at.file.len > 0 ? 1 + at.file.len : 0));
         else
             *module = name;
         return at;
@@ -64,7 +66,7 @@ void module_error_record(struct proxy_request *r, const struct proxy_failure *f)
     };
     if (f->log_text.len > 0)
         line.text = f->log_text;
-    const struct source_location at = take_location(route, &line.text, &line.module);
+    const struct source_location at = take_location(r->route, &line.text, &line.module);
     line.file = at.file;
     line.line = at.line;
     line.column = at.column;
