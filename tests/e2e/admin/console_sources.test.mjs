@@ -78,7 +78,7 @@ test('routes are grouped by site, fields name their lines, and an edit warns', {
             const { text, headers } = await gateway.proxy('/', { headers: { Host: 'app.test' } });
             assert.deepEqual([text, headers['x-hello']], ['ok', 'world']);
             const list = await openConsole(browser, gateway, '#/route');
-            await list.getByRole('cell', { name: `module may pass on to ${new URL(upstream).host}` }).waitFor();
+            await list.getByRole('cell', { name: `module hello.ts may pass on to ${new URL(upstream).host}` }).waitFor();
             assert.deepEqual(await list.getByRole('link', { name: /app\.test|target/ }).allInnerTexts(), ['app.test/**']);
             await list.getByRole('link', { name: 'Overview' }).click();
             const routes = (await gateway.admin('GET', '/api/v1/route')).json.data;
@@ -86,7 +86,7 @@ test('routes are grouped by site, fields name their lines, and an edit warns', {
 
             // Modules and the server's errors have the site's names too.
             await list.getByRole('link', { name: 'Modules' }).click();
-            await list.getByRole('link', { name: 'app.test/** (guard)' }).click();
+            await list.getByRole('link', { name: 'admit.js' }).click();
             await list.getByRole('button', { name: 'Delete' }).click();
             await list.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
             await list.getByRole('alert').getByText('route app.test/**').waitFor();

@@ -11,6 +11,7 @@
 #include "config/file/origins.h"
 #include "config/file/reach/reach_warnings.h"
 #include "config/file/resources.h"
+#include "config/file/sites/site_modules.h"
 #include "config/model/fields/fields.h"
 #include "config/model/fields/scalar.h"
 #include "config/model/suggestion.h"
@@ -197,8 +198,8 @@ static void read_tree(json_t *tree, const char *dir, struct report *r, struct re
     top_level_finish(&top);
 }
 
-static enum err_code load(const char *path, struct report *r, struct resource_file *ret,
-                          struct err *e)
+static enum err_code load(const char *path, bool tags_files, struct report *r,
+                          struct resource_file *ret, struct err *e)
 {
     struct buf text;
     struct value_lines *lines = NULL;
@@ -218,6 +219,8 @@ static enum err_code load(const char *path, struct report *r, struct resource_fi
     key_names_normalize_one(json_object_get(tree, "proxy"), ROOT, r);
     top_level_check_values(tree, r);
     struct sites sites = sites_file_expand(tree, path, r);
+    if (tags_files)
+        site_modules_add_tags(sites.file_tags, fields_member(tree, "modules"));
     const json_t *initial = json_object_get(json_object_get(tree, "proxy"), "init_resources");
     ret->sites = json_incref(sites.addresses);
     ret->expansion = json_deep_copy(sites.document);
@@ -245,14 +248,14 @@ static void add_translated_files(struct resource_file *f, const char *path)
     }
 }
 
-enum err_code resource_file_load(const char *path, struct resource_file *ret,
-                                 struct config_warnings *warnings, struct model_problems *problems,
-                                 struct err *e)
+static enum err_code load_file(const char *path, bool tags_files, struct resource_file *ret,
+                               struct config_warnings *warnings, struct model_problems *problems,
+                               struct err *e)
 {
     *ret = (struct resource_file){.variables = json_object()};
     struct report r = {
         .file = path, .strict = true, .is_applied = true, .variables = ret->variables};
-    const enum err_code rc = load(path, &r, ret, e);
+    const enum err_code rc = load(path, tags_files, &r, ret, e);
     if (rc != ERR_OK && r.problems.n == 0)
         model_problems_add(&r.problems, "", "%s", e->msg);
     ret->inputs = r.users_files != NULL ? r.users_files : json_array();
@@ -261,6 +264,20 @@ enum err_code resource_file_load(const char *path, struct resource_file *ret,
     *problems = r.problems;
     *warnings = r.warnings;
     return rc;
+}
+
+enum err_code resource_file_load(const char *path, struct resource_file *ret,
+                                 struct config_warnings *warnings, struct model_problems *problems,
+                                 struct err *e)
+{
+    return load_file(path, true, ret, warnings, problems, e);
+}
+
+enum err_code resource_file_load_untagged(const char *path, struct resource_file *ret,
+                                          struct config_warnings *warnings,
+                                          struct model_problems *problems, struct err *e)
+{
+    return load_file(path, false, ret, warnings, problems, e);
 }
 
 void resource_file_finish(struct resource_file *f)

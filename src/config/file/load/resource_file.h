@@ -32,6 +32,12 @@ struct resource_file {
 enum err_code resource_file_load(const char *path, struct resource_file *ret,
                                  struct config_warnings *warnings, struct model_problems *problems,
                                  struct err *e) __attribute__((warn_unused_result));
+
+/* The same without the late tags of modules. Their entries are then those that the server reads. */
+enum err_code resource_file_load_untagged(const char *path, struct resource_file *ret,
+                                          struct config_warnings *warnings,
+                                          struct model_problems *problems, struct err *e)
+    __attribute__((warn_unused_result));
 void resource_file_finish(struct resource_file *f);
 
 /* file_tree_escape() for the lists of such a file. */

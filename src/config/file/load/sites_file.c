@@ -8,7 +8,6 @@
 #include "config/file/load/wrangler_projects.h"
 #include "config/file/origins.h"
 #include "config/file/sites/site_hints.h"
-#include "config/file/sites/site_modules.h"
 #include "config/model/fields/fields.h"
 #include "core/base/file.h"
 #include "core/codec/json/json_access.h"
@@ -48,8 +47,6 @@ struct sites sites_file_expand(json_t *tree, const char *path, struct report *r)
     r->origins = s.origins;
     file_canaries_expand(tree, real != NULL ? real : dir, s.origins);
     file_canaries_tag(tree, s.file_tags);
-    if (r->is_applied)
-        site_modules_add_tags(s.file_tags, fields_member(tree, "modules"));
     wrangler_projects_expand(tree, !has_dirs, r);
     s.route_count = json_array_size(fields_member(tree, "routes"));
     s.lines = locate_routes(fields_member(tree, "routes"), r);

@@ -142,7 +142,7 @@ bool server_file_bundle(struct server_file *f, json_t *inputs)
     f->has_errors = false;
     if (f->path == NULL || stat(f->path, &s) != 0 || !S_ISREG(s.st_mode))
         return wrangler_tool_check_used(); /* a pipe can be read only once */
-    (void)!resource_file_load(f->path, &file, &warnings, &problems, &e);
+    (void)!resource_file_load_untagged(f->path, &file, &warnings, &problems, &e);
     f->sources = json_incref(file.sources);
     f->modules = json_incref(json_object_get(file.lists, "modules"));
     f->origins = json_incref(file.origins);
