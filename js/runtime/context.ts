@@ -5,7 +5,7 @@ import { requireAlive, requireOwner } from "./current";
 import { GatewayError } from "./errors";
 import { fetchRoute } from "./fetch_route";
 import { fetchUrl } from "./fetch_url";
-import { combinedEntries, compareWithHost, Fields, Headers } from "./fields";
+import { combinedEntries, compareWithHost, Fields, Headers, linesOf } from "./fields";
 import { forward, originOf } from "./forward";
 import { dropOverriddenSpellings } from "./header_spellings";
 import { host, Num, Resource, Side, Text } from "./host";
@@ -24,10 +24,17 @@ import { NativeStream } from "./web/native_stream";
 import { pump } from "./web/pump";
 import { ReceivedBody } from "./web/received_body";
 import type { Request as WebRequest } from "./web/request";
-import { headerLines, JSON_LINES, TEXT_LINES, type Response as WebResponse } from "./web/response";
-import type { Stream } from "./web/streams";
+import { hasReceivedHead, headerLines, JSON_LINES, TEXT_LINES, type Response as WebResponse } from "./web/response";
+import { isStream, type Stream } from "./web/streams";
 import { webSockets } from "./websocket_hook";
 import { workersMode } from "./workers_hook";
+
+// Sets a combined value as the lines that it consists of.
+function setLines(fields: Fields, headers: Headers, [name, value]: readonly [string, string]): void {
+    const lines = value.includes(", ") ? linesOf(headers, name) : undefined;
+    fields.set(name, lines?.shift() ?? value);
+    if (lines !== undefined) for (const line of lines) fields.add(name, line);
+}
 
 function setFields(fields: Fields, response: WebResponse): void {
     const lines = headerLines(response);
@@ -36,7 +43,7 @@ function setFields(fields: Fields, response: WebResponse): void {
     for (let i = 0; i < entries.length; i++) {
         const entry = entries[i] as [name: string, value: string];
         if (entry[0] === "set-cookie") fields.add(entry[0], entry[1]);
-        else fields.set(entry[0], entry[1]);
+        else setLines(fields, response.headers, entry);
     }
 }
 
@@ -48,7 +55,7 @@ function replaceFields(handle: number, { headers, status }: WebResponse): void {
     const isAbout = status === 304; // what the client has, and no new body
     for (const entry of isAbout ? [...headers] : entries) {
         if (entry[0] === "set-cookie") fields.add(entry[0], entry[1]);
-        else if (isAbout || current.get(entry[0]) !== entry[1]) fields.set(entry[0], entry[1]);
+        else if (isAbout || current.get(entry[0]) !== entry[1]) setLines(fields, headers, entry);
     }
 }
 
@@ -58,14 +65,14 @@ function keepHeadLength(handle: number, response: WebResponse): void {
     if (/^\d+$/.test(length) && host.text(handle, Text.Method) === "HEAD") pump(handle, { read: () => Promise.resolve({ done: true }), cancel() {} }, Number(length));
 }
 
-function sendContent(handle: number, response: WebResponse, content: Uint8Array | NativeStream | Stream): void {
+function sendContent(handle: number, response: WebResponse, content: Uint8Array | NativeStream | Stream, isUntyped: boolean): void {
     ReceivedBody.untouched(content)?.open(); // the client may wait to be asked for it
     const decoded = sourceOf(content) ?? (content as Uint8Array);
     const fields = new Fields(handle, Side.Response);
     setFields(fields, response);
     const encoded = ifLoaded("./web/encoded_body") ? takeEncoded(handle, content, fields) : undefined;
     const body = encoded?.body ?? decoded;
-    if (body instanceof Uint8Array) return host.send(handle, response.status, body);
+    if (body instanceof Uint8Array) return host.send(handle, response.status, body, isUntyped);
     pump(handle, body, encoded?.length ?? NativeStream.fixedLengthOf(content));
     host.send(handle, response.status, undefined);
 }
@@ -199,6 +206,8 @@ export class Context {
         if (Context.hasResponded(ctx)) throw new GatewayError("a response was already sent");
         if (response.status < 200) upgrade(handle, response);
         requireOwner(ownerOf(response), "the Response");
+        // A type that was guessed for a received body could make a browser run an upload as a page.
+        const isUntyped = (hasReceivedHead(response) || isStream(peekContent(response))) && !response.headers.has("content-type");
         const content = takeContent(response);
         const isText = typeof content === "string";
         if (isText && headerLines(response) === JSON_LINES && postAnswer(handle, response.status, true, content)) {
@@ -208,8 +217,8 @@ export class Context {
         if (isText || content === null) {
             setFields(new Fields(handle, Side.Response), response);
             if (!isText && !isPassedUp) keepHeadLength(handle, response);
-            if (!isText || !postAnswer(handle, response.status, false, content)) host.send(handle, response.status, content ?? undefined);
-        } else sendContent(handle, response, content);
+            if (!isText || isUntyped || !postAnswer(handle, response.status, false, content)) host.send(handle, response.status, content ?? undefined, isUntyped);
+        } else sendContent(handle, response, content, isUntyped);
         ctx.#answered = true;
     }
 

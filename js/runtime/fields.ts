@@ -7,7 +7,6 @@ import { host, type Side } from "./host";
 import { postField } from "./outbox";
 import { exposed } from "./web/interface";
 import { iterateEntries, pairIterators } from "./web/pair_iterator";
-import { workersMode } from "./workers_hook";
 
 function fieldText(value: unknown): string {
     return value === null || value === undefined ? "" : String(value);
@@ -110,7 +109,7 @@ function grouped(entries: readonly [string, string][]): Record<string, string[]>
 }
 
 const TOKEN = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/;
-const VALUE = /^[\t\x20-\x7e\x80-\xff]*$/;
+const VALUE = /^[\t\x20-\x7e\x80-\uffff]*$/;
 
 // Valid names, with their lower case. Applications use the same few names for every request.
 const knownNames = new Map<string, string>();
@@ -131,9 +130,8 @@ function headerName(name: unknown): string {
 
 function headerValue(value: unknown): string {
     const text = trimField(stringOf(value));
-    if (VALUE.test(text) || workersMode()?.isHeaderValue(text) === true) return text;
-    const what = /[^\0-\xff]/.test(text) ? "characters above U+00FF" : "control characters";
-    throw new TypeError(`a header value has ${what}`);
+    if (VALUE.test(text)) return text;
+    throw new TypeError("a header value has control characters");
 }
 
 // Returns the index of the first entry of that name, or -1.
@@ -202,6 +200,9 @@ export let receiverOf: (headers: Headers) => number;
 
 // The entries as iteration gives them, which must not be changed; for the runtime only.
 export let combinedEntries: (headers: Headers) => readonly Entry[];
+
+// Returns the values of a name in lower case, as the lines that they were received or appended as; for the runtime only.
+export let linesOf: (headers: Headers, name: string) => string[];
 
 // A header that the runtime makes, unless there is one of that name (in lower case); for the runtime only.
 export let addMissing: (headers: Headers, name: string, value: string) => void;
@@ -304,6 +305,7 @@ export class Headers {
             return headers;
         };
         combinedEntries = (headers) => headers.#combined();
+        linesOf = (headers, name) => (#entries in headers ? headers.#withReceived(headers.#entries).filter((e) => e[0] === name).map((e) => e[1]) : []);
         editsOf = (headers) => ({ written: headers.#written ?? NO_NAMES, isRebuilt: headers.#text === undefined });
         receiverOf = (headers) => headers.#text?.handle ?? 0;
         dropHeader = (headers, name) => headers.#remove(name);

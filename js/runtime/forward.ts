@@ -6,7 +6,7 @@ import { compareWithHost, editsOf, Fields, type Headers } from "./fields";
 import { host, Num, Side, Text, type Bytes } from "./host";
 import { sourceOf, type Content } from "./web/body";
 import { NativeStream } from "./web/native_stream";
-import { readAll } from "./web/read_all";
+import { isTooLarge, readAll, requestTooLarge } from "./web/read_all";
 import { ReceivedBody } from "./web/received_body";
 import type { Stream } from "./web/streams";
 import { partOf } from "./web/url_parts";
@@ -63,10 +63,15 @@ export function forwardLine(handle: number, method: string, url: string): void {
     if (search !== partOf(current, "search")) host.setText(handle, Text.Query, search.slice(1));
 }
 
+// A stream that takes the place of the client's body is probably made of it.
+function failUpload(handle: number, error: unknown): never {
+    throw isTooLarge(error) && host.number(handle, Num.ContentLength) !== 0 ? requestTooLarge(error.message) : error;
+}
+
 export function forwardBody(handle: number, body: Forwarded["body"]): Promise<void> | undefined {
     if (ReceivedBody.untouched(body)?.side === Side.Request) return undefined;
     const source = sourceOf(body as Content | Stream);
-    if (source !== undefined) return readAll(source, NativeStream.originOf(body)).then((bytes) => writeBody(handle, bytes));
+    if (source !== undefined) return readAll(source, NativeStream.originOf(body)).then((bytes) => writeBody(handle, bytes), (error: unknown) => failUpload(handle, error));
     writeBody(handle, (body as Bytes | null) ?? "");
     return undefined;
 }

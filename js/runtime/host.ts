@@ -227,7 +227,7 @@ export interface Host {
     bodyBuffer(handle: number): number | undefined; // an empty stream that ends once the upstream's body is buffered
     bodySetStream(handle: number): void; // a stream replaces the upstream's body
     bodyCollected(handle: number, data: Bytes): void; // all data of that stream
-    send(handle: number, status: number, data: Bytes | undefined): void;
+    send(handle: number, status: number, data: Bytes | undefined, isUntyped?: boolean): void;
 
     // Lists of names are JSON. Both return the reason if the request body is not acceptable.
     jsonMembers(handle: number, names: string, lists?: string, having?: string): string; // else the text of an object
@@ -316,6 +316,7 @@ export interface Host {
     routeOrigin(handle: number): string;
     saveContinuation(handle: number, position: number, strippedLength: number, hasHandler: boolean): void;
     chooseContinuation(handle: number, position: number): void;
+    markPartial(handle: number, isUsed: boolean): void;
     describeRoute(handle: number, name: string): string; // JSON
     caller(handle: number): string; // JSON; "": anonymous
     hasIdentity(handle: number): boolean; // a caller or a client certificate

@@ -11,7 +11,7 @@ const NOT_TEXT = /[\p{Cc}\p{Cs}]/gu; // control characters and lone surrogates
 const REJECTION = Object.freeze({});
 
 // An error that rejects the request, unless a module catches it.
-export class RejectionError extends Error {
+export class RejectionError extends TypeError {
     readonly #status: number;
     readonly #code: string;
 

@@ -9,6 +9,7 @@ import { host, Num, Side, Text, type JsonSource } from "./host";
 import { parseBody, stringifyBody } from "./json_body";
 import { findBase64, patchMembers, readMembers } from "./json_members";
 import { lazy, snapshot } from "./lazy";
+import { encodeChangedPath } from "./path_encoding";
 import { RequestQuery, type Query } from "./query";
 import { ReceivedBody } from "./web/received_body";
 import type { Stream } from "./web/streams";
@@ -18,11 +19,6 @@ const TIMEOUT_MAX_MS = 3_600_000;
 function requireTimeout(name: string, ms: number): number {
     if (!Number.isInteger(ms) || ms < 0 || ms > TIMEOUT_MAX_MS) throw new RangeError(`${name} must be 0 to ${TIMEOUT_MAX_MS} milliseconds`);
     return ms;
-}
-
-// From the decoded form, as it is read.
-function encodePath(path: string): string {
-    return encodeURI((path as string & { toWellFormed(): string }).toWellFormed()).replace(/[?#]/g, encodeURIComponent);
 }
 
 export class Request {
@@ -80,7 +76,7 @@ export class Request {
     }
 
     set path(path: string) {
-        host.setText(this.#handle, Text.RawPath, encodePath(String(path)));
+        host.setText(this.#handle, Text.RawPath, encodeChangedPath(String(path), host.text(this.#handle, Text.RawPath)));
     }
 
     get target(): string {

@@ -441,6 +441,7 @@ struct script_exchange {
 
     struct str raw_path; /* as received, on a route with rawPath; otherwise empty */
     struct str host;
+    struct str client_host; /* of the client's URL, which a trusted proxy may name; empty: host */
     bool secure;            /* the client uses HTTPS */
     struct str certificate; /* mTLS client certificate (DER); empty: none */
     const char *tls_cipher; /* of the client's connection; never freed; NULL: no TLS */
@@ -517,6 +518,10 @@ struct script_exchange {
     const struct script_segment *segment; /* NULL: the program has no middleware */
     double handle;                        /* of the run */
     uint32_t chosen_position; /* of the further next() whose response is sent; 0: none */
+    bool used_partial; /* a further next() has got a 206 that its module does not just pass on */
+    /* The client's conditions that were withheld from the upstream; empty: none. */
+    struct str if_none_match;
+    struct str if_modified_since;
     const struct script_continuation *continuation; /* NULL: the whole chain runs */
     /* For a program with SCRIPT_REQUEST_FINISHED, or if script_run_must_queue_cancel(): set before
      * the run is detached or cancelled. The run then switches to this copy, and waits for
@@ -642,6 +647,9 @@ enum script_body_need {
     SCRIPT_BODY_UNLESS_LARGE, /* required up to the size limit: "x-streams-large" */
 };
 enum script_body_need route_modules_body_need(const struct route_modules *p);
+
+/* Returns true if the code of a module names a way to edit a response as it streams. */
+bool route_modules_may_edit_response(const struct route_modules *p);
 
 /* Returns true if the code of a module mentions ctx.retry(). */
 bool route_modules_may_retry(const struct route_modules *p);

@@ -13,9 +13,9 @@ import { Request as ContextRequest } from "../request";
 import { isAbortError } from "../request_end";
 import { Upstream } from "../upstream";
 import { hasBody, sourceOf, takeContent, type Content } from "../web/body";
-import { BodyDecoder } from "../web/body_decoder";
+import { BodyDecoder, DecodeError } from "../web/body_decoder";
 import { NativeStream } from "../web/native_stream";
-import { admit, readAll, UNCOUNTED_MAX } from "../web/read_all";
+import { admit, isTooLarge, readAll, UNCOUNTED_MAX } from "../web/read_all";
 import { Request, requestIn } from "../web/request";
 import { hasNoBody, isResponse, Response } from "../web/response";
 import type { Stream } from "../web/streams";
@@ -81,9 +81,8 @@ function failure(m: Message, requestStatus: keyof typeof CODES, reason: string):
 }
 
 function readFailure(m: Message, error: unknown): unknown {
-    const text = error instanceof Error ? error.message : "";
-    if (text.startsWith("the compressed response body is")) return failure(m, 400, "is corrupt");
-    return text.startsWith("the body is larger than") ? failure(m, 413, "is too large") : error;
+    if (error instanceof DecodeError) return failure(m, 400, "is corrupt");
+    return isTooLarge(error) ? failure(m, 413, "is too large") : error;
 }
 
 // The body limit applies to the output.

@@ -7,11 +7,11 @@ import { fetchHook } from "../fetch_hook";
 import { fetchUrl, isLocalUrl, requireRawTarget } from "../fetch_url";
 import { addMissing, Headers, type HeadersInit } from "../fields";
 import { dropOverriddenSpellings } from "../header_spellings";
-import { host, Redirect, type Bytes } from "../host";
+import { Encoding, host, Redirect, type Bytes } from "../host";
 import { once } from "../once";
 import { ClientSignal, isLate, keepUntilSettled, lateResult } from "../request_end";
 import { extract, ownerOf, sourceOf, takeContent, type Content } from "../web/body";
-import { givenSignal, isRequest, requestIn, requireDuplex, requireMethod, requireRedirect, requireSignal, type Request, type Signal } from "../web/request";
+import { givenSignal, isRequest, mayHaveBody, requestIn, requireDuplex, requireMethod, requireRedirect, requireSignal, type Request, type Signal } from "../web/request";
 import { ofAnswer, setWebSocket, type Answer, type Response } from "../web/response";
 import { NativeStream } from "../web/native_stream";
 import { readAll } from "../web/read_all";
@@ -24,6 +24,11 @@ import { workersMode } from "../workers_hook";
 declare function require(name: string): unknown;
 
 const locals = once(() => require("../web/local_fetch") as typeof import("../web/local_fetch"));
+
+const BEYOND_LATIN1 = /[^\0-\xff]/;
+
+// Returns one character for each byte. The host would encode the whole head, and so the other values' bytes twice.
+const utf8Bytes = (text: string): string => host.atob(host.encodeBytes(text, Encoding.Base64)) as string;
 
 export interface FetchOptions {
     method?: string;
@@ -86,9 +91,9 @@ export function describeCall(input: unknown, options: FetchOptions): Call {
     dropOverriddenSpellings(headers, owner);
     workersMode()?.prepareFetch(headers, options, input);
     const signal = signalOf(from, options);
+    const isAllowed = mayHaveBody(method, from ?? options);
     const body = bodyOf(options.body, headers) ?? (from === undefined ? null : takeContent(from));
-    if (body !== null && (method === "GET" || method === "HEAD"))
-        throw new TypeError(`a ${method} request cannot have a body`);
+    if (body !== null && !isAllowed) throw new TypeError(`a ${method} request cannot have a body`);
     return { url, method, headers, redirect, body, signal, owner };
 }
 
@@ -126,7 +131,7 @@ function start(call: Call, body: Bytes | undefined, upload?: Upload): Promise<Re
     if (call.rawTarget !== undefined) head += ` ${call.rawTarget}`;
     let webSocketId = 0;
     call.headers.forEach((value, name) => {
-        head += `\n${name}\n${value}`;
+        head += `\n${name}\n${BEYOND_LATIN1.test(value) ? utf8Bytes(value) : value}`;
         if (name === "upgrade" && value.toLowerCase() === "websocket" && call.method === "GET" && (!isRoute || call.position !== undefined)) webSocketId = nextTicket();
     });
     const response = new Promise<Response>((resolve, reject) => {

@@ -21,6 +21,7 @@ import { isRequest, type Request } from "../web/request";
 import { hasReadHeaders, isResponse, type Response } from "../web/response";
 import { isStream } from "../web/streams";
 import { MiddlewareContext } from "./context";
+import { noteFurther, notePassed, noteReplaced } from "./further_responses";
 import { applyToClientRequest, BODY_SENT, chooseFurther, passedOf, sendFurther, type Passed } from "./passed_request";
 
 interface Resolvers<T> {
@@ -182,7 +183,7 @@ export class MiddlewareCall {
     #passFurther(passed: Passed): Promise<Response> {
         const further = (this.#further ??= []);
         const number = further.push(undefined);
-        return sendFurther(this.#state.handle, passed, this.#request, number, this.#stripped()).then((response) => (further[number - 1] = response));
+        return sendFurther(this.#state.handle, passed, this.#request, number, this.#stripped()).then((response) => (further[number - 1] = noteFurther(this.#state.handle, response)));
     }
 
     // Tells the host whose trailers the result has, and cancels the responses that it certainly does not use.
@@ -192,9 +193,8 @@ export class MiddlewareCall {
         const isSource = (response: Response | undefined): boolean => passesOn(result, response);
         const isTouched = (response: Response | undefined): boolean => response !== undefined && (response.bodyUsed || isStream(peekContent(response)));
         const isPassed = isSource(first) || further.some(isSource);
-        // A client could split a secret across ranges. The host checks the first response.
-        if (!isPassed && result.ok && further.some((response) => response?.status === 206) && this.#request.headers.has("range"))
-            throw new GatewayError('middleware replaced a partial (206) body: call request.headers.delete("Range") before next()');
+        if (isPassed) notePassed(this.#state.handle, further);
+        else noteReplaced(this.#request, further, result);
         const index = further.findLastIndex(isPassed ? isSource : isTouched);
         if (index >= 0) chooseFurther(this.#state.handle, index + 1);
         if (isPassed) for (const response of further) if (!isSource(response) && !isTouched(response)) void response?.body?.cancel();

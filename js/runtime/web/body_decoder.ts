@@ -4,6 +4,17 @@ import { resume } from "../async_context";
 import { currentContext } from "../current";
 import { host } from "../host";
 
+// The data does not match its coding.
+export class DecodeError extends Error {}
+
+function decoding<T>(step: () => T): T {
+    try {
+        return step();
+    } catch (error) {
+        throw new DecodeError((error as Error).message);
+    }
+}
+
 export class BodyDecoder {
     #needsInput = true; // the decoder needs more input
 
@@ -18,10 +29,10 @@ export class BodyDecoder {
         for (;;) {
             const chunk = this.#needsInput ? resume(await this.read(), saved) : undefined;
             if (this.#needsInput && chunk === undefined) {
-                host.decodeEnd(this.decoder);
+                decoding(() => host.decodeEnd(this.decoder));
                 return undefined;
             }
-            const decoded = host.decodeNext(this.decoder, chunk);
+            const decoded = decoding(() => host.decodeNext(this.decoder, chunk));
             this.#needsInput = decoded === undefined;
             if (decoded !== undefined) return decoded;
         }

@@ -4,7 +4,8 @@
 import { resume } from "../async_context";
 import { joinBytes } from "../bytes";
 import { currentContext, isCurrent, nextTicket, putWaiting, requireCurrent } from "../current";
-import { host, Num } from "../host";
+import { host, Num, Side } from "../host";
+import { RejectionError } from "../reject";
 import { keepForFetch } from "../request_end";
 import type { BodyOrigin } from "./body_origin";
 import type { Source } from "./pump";
@@ -14,6 +15,15 @@ export const UNCOUNTED_MAX = 16384; // BODY_BUDGET_FREE
 
 // The form in which the caller uses a body.
 export type Use = "bytes" | "text" | "json";
+
+class TooLargeError extends TypeError {}
+
+export const requestTooLarge = (text: string): Error => new RejectionError(413, "module_body_too_large", text);
+
+const tooLarge = (origin: BodyOrigin | undefined, text: string): Error => (origin?.side === Side.Request ? requestTooLarge(text) : new TooLargeError(text));
+
+// Returns true if readAll() has failed at the body limit.
+export const isTooLarge = (error: unknown): error is Error => error instanceof TooLargeError || (RejectionError.is(error) && error.status === 413);
 
 // Returns undefined at the end.
 export function chunkOf({ done, value }: { done: boolean; value?: unknown }): Uint8Array | undefined {
@@ -31,7 +41,7 @@ function add(origin: BodyOrigin, id: number, chunk: Uint8Array | number | null):
         const fail = (text: string) => reject(new TypeError(text));
         const added = host.collectorAdd(origin.handle, id, chunk, ticket);
         if (added === true) resolve();
-        else if (added !== false) fail(added);
+        else if (added !== false) reject(tooLarge(origin, added));
         else {
             origin.abort = reject;
             putWaiting(origin.handle, ticket, { settle: () => resolve(), fail, abort: reject });
@@ -112,7 +122,7 @@ export async function readAll(source: Source, origin?: BodyOrigin, use: Use = "b
         }
         length += chunk.length;
         if (length > max) {
-            const error = new TypeError(`the body is larger than ${max} bytes (limits.module_body_max)`);
+            const error = tooLarge(origin, `the body is larger than ${max} bytes (limits.module_body_max)`);
             void source.cancel(error);
             throw error;
         }

@@ -59,9 +59,14 @@ export function requireSignal(signal: unknown): Signal | null {
     return signal as Signal;
 }
 
+// A client may send a body with GET, and the copies of its request keep that.
+export function mayHaveBody(method: string, original: unknown): boolean {
+    return (method !== "GET" && method !== "HEAD") || (isRequest(original) && original.method === method && hasBody(original));
+}
+
 function contentOf(from: Request | undefined, init: RequestInit, method: string, headers: Headers): Content | Stream {
     const isOwn = init.body !== undefined && init.body !== null;
-    if ((method === "GET" || method === "HEAD") && (isOwn || (from !== undefined && hasBody(from))))
+    if ((isOwn || (from !== undefined && hasBody(from))) && !mayHaveBody(method, from ?? init))
         throw new TypeError(`a ${method} request cannot have a body`);
     if (!isOwn) return from === undefined ? null : moveBody(from);
     const { content, type } = extract(init.body);

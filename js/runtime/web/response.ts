@@ -30,9 +30,11 @@ interface Origin {
     type: string;
     owner: number; // the request that received it; 0: any request may use it
     webSocket?: () => object; // of a 101
+    isCloned?: true; // only of a received one
 }
 
 const OWN: Origin = { url: "", redirected: false, type: "default", owner: 0 };
+const COPY: Origin = { ...OWN }; // made with the head of a received one
 
 // What only the runtime may make.
 interface Inside {
@@ -92,7 +94,7 @@ function make(body: unknown, init: ResponseInit | null | undefined, type?: "appl
     }
     const own = type ?? extracted.type;
     if (own !== undefined) addMissing(headers, "content-type", own);
-    return { status, statusText, headers, content: extracted.content, origin: OWN };
+    return { status, statusText, headers, content: extracted.content, origin: isResponse(init) && hasReceivedHead(init) ? COPY : OWN };
 }
 
 // An absolute URL is normalized. A relative one stays so, with what may not stand in it escaped.
@@ -116,6 +118,11 @@ export let isResponse: (value: unknown) => value is Response;
 let isReceived: (value: unknown) => boolean;
 // Whether somebody has looked at its headers, and may have changed them.
 export let hasReadHeaders: (response: Response) => boolean;
+
+// Returns true if it is received, or made with the head of such a one.
+export let hasReceivedHead: (response: Response) => boolean;
+// Returns true for a received one that has a clone, or is one.
+export let isCloned: (response: Response) => boolean;
 
 // Returns the lines of its headers, if no Headers were made of them yet.
 export let headerLines: (response: Response) => string | undefined;
@@ -211,6 +218,7 @@ export class Response extends Body {
     }
 
     clone(): Response {
+        if (isReceived(this)) this.#origin.isCloned = true;
         const copy = construct({
             status: this.#status,
             statusText: this.#statusText,
@@ -224,6 +232,8 @@ export class Response extends Body {
 
     static {
         hasReadHeaders = (response) => typeof response.#headers !== "function";
+        hasReceivedHead = (response) => response.#origin === COPY || response.#origin.type === "basic";
+        isCloned = (response) => response.#origin.isCloned === true;
         headerLines = (response) => (typeof response.#headers === "string" ? response.#headers : undefined);
         setUrl = (response, url, redirected) => void (response.#origin = { ...response.#origin, url, redirected });
         setWebSocket = (response, get) => void (response.#origin.webSocket = get);

@@ -48,7 +48,6 @@ function warnOfCacheOptions(cf: unknown): void {
 }
 
 export const departures = {
-    isHeaderValue: (text: string): boolean => /^[\t\x20-\x7e\x80-\uffff]*$/.test(text),
     isEmpty: (content: unknown): boolean => content === "" || (content instanceof Uint8Array && content.length === 0),
     isEncoded: (response: Response): boolean => encoded.has(response),
     algorithmName: (name: string): string => name.replace(/^node-(?=ed25519$)/i, ""),

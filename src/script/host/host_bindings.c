@@ -62,6 +62,7 @@ const struct script_bindings *host_bindings_table(void)
         .body_feed = host_body_stream_feed,
         .body_feed_end = host_body_stream_feed_end,
         .body_fail = host_body_stream_fail,
+        .body_awaits_client = host_body_stream_awaits_client,
         .body_drop = host_body_stream_drop,
         .body_detach = host_body_stream_detach,
         .body_end_waits = host_collector_end_waits,

@@ -272,13 +272,13 @@ static struct str sniff_content_type(struct str body)
 }
 
 /* Marks the response as sent, and sets a missing content type. Call it after adding body data. */
-static bool mark_sent(struct script_exchange *x, uint16_t status)
+static bool mark_sent(struct script_exchange *x, uint16_t status, bool may_sniff)
 {
     if (!x->response_sent)
         x->response_status = status;
     x->response_sent = true;
     const struct str body = buf_str(&x->response_body);
-    return body.len == 0 ||
+    return !may_sniff || body.len == 0 ||
            http_head_find(&x->response_headers, HTTP_HEADER_CONTENT_TYPE) != NULL ||
            http_head_add(&x->response_headers, x->arena, STR("Content-Type"),
                          sniff_content_type(body));
@@ -299,10 +299,11 @@ bool host_body_respond(struct script_run *r, uint16_t status, bool is_json, stru
     if (is_json && !http_head_set(&x->response_headers, x->arena, STR("Content-Type"),
                                   STR("application/json")))
         return false;
-    return buf_add(response_body(r), data) && mark_sent(x, status);
+    return buf_add(response_body(r), data) && mark_sent(x, status, true);
 }
 
-/* send(handle, status, data): the first call sets status and content type; data may be undefined */
+/* send(handle, status, data, isUntyped): the first call sets the status and, unless isUntyped, a
+ * missing content type. data may be undefined. */
 static JSValueRef send(HOST_PARAMETERS)
 {
     struct script_run *r = host_run(ctx, argc, argv, exception);
@@ -311,7 +312,7 @@ static JSValueRef send(HOST_PARAMETERS)
     const JSValueRef data = host_argument(ctx, argc, argv, 2);
     if (!JSValueIsUndefined(ctx, data) && !add(ctx, r, response_body(r), data, exception))
         return JSValueMakeUndefined(ctx);
-    if (!mark_sent(r->x, (uint16_t)host_number(ctx, argc, argv, 1)))
+    if (!mark_sent(r->x, (uint16_t)host_number(ctx, argc, argv, 1), !host_flag(ctx, argc, argv, 3)))
         return jsvalue_throw(ctx, exception, HOST_HEADERS_TOO_LARGE);
     return JSValueMakeUndefined(ctx);
 }

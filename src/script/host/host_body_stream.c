@@ -185,12 +185,27 @@ static void record(struct script_run *r, struct str data)
         buf_finish(&received->copy);
 }
 
+bool host_body_stream_awaits_client(const struct script_run *r)
+{
+    const struct host_stream *s = r->body_stream.in[SCRIPT_REQUEST_BODY];
+    return s != NULL && host_stream_is_awaited(s);
+}
+
+/* The time that the client has taken does not count for the module. */
+static void restart_wall(struct script_run *r)
+{
+    if (r->calling && timeout_is_set(&r->wall) && host_body_stream_awaits_client(r))
+        timeout_set_from_now(&r->wall, r->module->limits.wall_ms);
+}
+
 void host_body_stream_feed(struct script_run *r, enum script_side side, struct str data)
 {
     if (r->body_stream.in[side] == NULL)
         return;
-    if (side == SCRIPT_REQUEST_BODY && data.len > 0)
+    if (side == SCRIPT_REQUEST_BODY && data.len > 0) {
         record(r, data);
+        restart_wall(r);
+    }
     host_stream_push(r->body_stream.in[side], data);
 }
 
@@ -211,6 +226,8 @@ void host_body_stream_feed_end(struct script_run *r, enum script_side side, cons
     struct host_stream *s = r->body_stream.in[side];
     if (s == NULL)
         return;
+    if (side == SCRIPT_REQUEST_BODY)
+        restart_wall(r);
     r->body_stream.in[side] = NULL;
     if (side == SCRIPT_REQUEST_BODY)
         r->received.is_complete = error == NULL;

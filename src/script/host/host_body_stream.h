@@ -17,6 +17,10 @@ size_t host_body_stream_space(const struct script_run *r);
 void host_body_stream_write(struct script_run *r, struct str data);
 void host_body_stream_disconnect(struct script_run *r);
 
+/* Returns true while a read waits for the client's body. The client's timeouts then apply in place
+ * of the wall limit. */
+bool host_body_stream_awaits_client(const struct script_run *r);
+
 /* Handles the idle timeout of a run's struct script_body_stream. */
 void host_body_stream_on_idle(struct timeout *t);
 

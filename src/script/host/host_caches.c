@@ -78,7 +78,8 @@ static void take_caller(struct call *c, const struct script_run *r)
         q->caller = STR("{}"); /* one without a name: copied headers may still identify it */
     q->certificate = x != NULL ? x->certificate : (struct str){r->certificate, r->certificate_len};
     q->is_personal = q->caller.len + q->certificate.len > 0 &&
-                     (q->is_personal || is_on_host(q->url, x != NULL ? x->host : str_of(r->host)));
+                     (q->is_personal || is_on_host(q->url, x != NULL ? x->host : str_of(r->host)) ||
+                      is_on_host(q->url, x != NULL ? x->client_host : str_of(r->client_host)));
 }
 
 static bool take_request(struct call *c, const struct script_vm *vm)

@@ -382,7 +382,9 @@ static bool add_trace_headers(const struct script_run *r, struct arena *a, struc
 /* A subrequest of ctx.fetchRoute() inherits CDN-Loop, and has a depth limit of its own. */
 static bool add_depth(const struct script_exchange *x, struct arena *a, struct fetch_request *q)
 {
-    if (x == NULL || q->client != NULL || !fetch_depth_is_needed(q->url, &q->fields, x->host))
+    if (x == NULL || q->client != NULL ||
+        !(fetch_depth_is_needed(q->url, &q->fields, x->host) ||
+          fetch_depth_is_needed(q->url, &q->fields, x->client_host)))
         return true;
     const struct http_headers *received =
         x->client_headers != NULL ? x->client_headers : &x->request_headers;

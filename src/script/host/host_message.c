@@ -74,12 +74,12 @@ static struct str text_of(const struct script_exchange *x, enum host_message_tex
 /* Returns the absolute URL that the client requested. */
 static JSValueRef url(JSContextRef ctx, const struct script_exchange *x)
 {
+    const struct str host = x->client_host.len > 0 ? x->client_host : x->host;
     struct buf b;
     buf_init(&b, PATH_MAX_BYTES);
     const bool fits = buf_add(&b, x->secure ? STR("https://") : STR("http://")) &&
-                      buf_add(&b, x->host.len > 0 ? x->host : STR("localhost")) &&
-                      buf_add(&b, x->path) && (x->query.len == 0 || buf_add(&b, STR("?"))) &&
-                      buf_add(&b, x->query);
+                      buf_add(&b, host.len > 0 ? host : STR("localhost")) && buf_add(&b, x->path) &&
+                      (x->query.len == 0 || buf_add(&b, STR("?"))) && buf_add(&b, x->query);
     const JSValueRef v = jsvalue_text(ctx, fits ? buf_str(&b) : STR(""));
     buf_finish(&b);
     return v;

@@ -40,6 +40,15 @@ static JSValueRef choose_continuation(HOST_PARAMETERS)
     return JSValueMakeUndefined(ctx);
 }
 
+/* markPartial(handle, isUsed): sets script_exchange.used_partial */
+static JSValueRef mark_partial(HOST_PARAMETERS)
+{
+    const struct script_run *r = host_run_or_detached(ctx, argc, argv, exception);
+    if (r != NULL && r->x != NULL)
+        r->x->used_partial = host_flag(ctx, argc, argv, 1);
+    return JSValueMakeUndefined(ctx);
+}
+
 /* describeRoute(handle, name): JSON */
 static JSValueRef describe_route(HOST_PARAMETERS)
 {
@@ -82,6 +91,7 @@ static JSValueRef has_identity(HOST_PARAMETERS)
 }
 
 const struct host_function host_route_functions[] = {{"routeOrigin", route_origin},
+                                                     {"markPartial", mark_partial},
                                                      {"describeRoute", describe_route},
                                                      {"saveContinuation", save_continuation},
                                                      {"caller", caller},

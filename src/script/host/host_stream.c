@@ -49,6 +49,11 @@ double host_stream_id(const struct host_stream *s)
     return s->id;
 }
 
+bool host_stream_is_awaited(const struct host_stream *s)
+{
+    return s->ticket > 0;
+}
+
 size_t host_stream_window(const struct host_stream *s)
 {
     return buf_available(&s->buffered);

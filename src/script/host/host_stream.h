@@ -34,6 +34,9 @@ struct host_stream *host_stream_open(struct script_run *r, const struct host_str
 /* Returns the stream's ID in JavaScript: a number from 1, unique within the run. */
 double host_stream_id(const struct host_stream *s);
 
+/* Returns true if a read waits for data. */
+bool host_stream_is_awaited(const struct host_stream *s);
+
 /* Returns how many bytes may be pushed now. */
 size_t host_stream_window(const struct host_stream *s);
 

@@ -393,6 +393,19 @@ static bool mentions(const struct model_module *m, struct str name)
     return str_contains(json_text_member(m->compiled, "js"), name);
 }
 
+static bool names_editor(const struct model_module *m)
+{
+    static const char *const names[] = {
+        "HTMLRewriter", "editJson",    ".text()",     ".json()",       ".arrayBuffer()", ".bytes()",
+        ".blob()",      ".formData()", ".getReader(", ".pipeThrough(", ".pipeTo(",
+    };
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        if (mentions(m, str_of(names[i])))
+            return true;
+    }
+    return false;
+}
+
 static bool imports_library(const struct model_module *m)
 {
     const json_t *names = json_object_get(m->compiled, "imports");
@@ -506,6 +519,7 @@ static void init_modules(struct route_modules *p, const struct model_route *rout
             p->namespace_end = i + 1;
         p->may_fetch_route |= mentions(modules[i], STR("fetchRoute"));
         p->may_read_json |= mentions(modules[i], STR("readJson"));
+        p->may_edit_response = p->may_edit_response || names_editor(modules[i]);
         p->may_retry |= mentions(modules[i], STR("retry"));
         p->may_read_messages = p->may_read_messages || mentions(modules[i], STR("WebSocketPair")) ||
                                mentions(modules[i], STR("watchMessages"));
@@ -790,6 +804,11 @@ bool route_modules_may_await(const struct route_modules *p)
 bool route_modules_may_read_messages(const struct route_modules *p)
 {
     return p->may_read_messages;
+}
+
+bool route_modules_may_edit_response(const struct route_modules *p)
+{
+    return p->may_edit_response;
 }
 
 bool route_modules_may_retry(const struct route_modules *p)

@@ -56,6 +56,7 @@ struct route_modules {
     bool has_wasm;           /* a module has WebAssembly files */
     bool may_retry;          /* the same for ctx.retry() */
     bool may_read_json;      /* the same for readJson() */
+    bool may_edit_response;  /* route_modules_may_edit_response() */
     bool may_read_messages;  /* route_modules_may_read_messages() */
     bool lacks_state;        /* see script_state_fault.h */
     uint32_t finisher_count; /* modules with a requestFinished function */

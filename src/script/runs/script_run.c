@@ -294,7 +294,7 @@ static void on_wall_timeout(struct timeout *t)
 {
     struct script_run *r = container_of(t, struct script_run, wall);
     struct script_vm *vm = r->vm;
-    if (r->calling && script_run_awaits_route(r)) {
+    if (r->calling && (script_run_awaits_route(r) || r->vm->bindings->body_awaits_client(r))) {
         timeout_set_from_now(&r->wall, r->module->limits.wall_ms);
         return;
     }
@@ -659,6 +659,7 @@ void script_run_destroy(struct script_run *r)
     free(r->caller);
     free(r->certificate);
     free(r->host);
+    free(r->client_host);
     if (r->fetch_filter != NULL)
         r->fetch_filter->destroy(r->fetch_filter);
     script_quotas_unref(r->quotas);
@@ -760,8 +761,10 @@ void script_run_detach(struct script_run *r)
     r->certificate_len = r->x->certificate.len;
     if (r->certificate_len > 0)
         r->certificate = mem_dup(r->x->certificate.p, r->certificate_len);
-    if (r->caller != NULL || r->certificate != NULL || r->hides_caller)
+    if (r->caller != NULL || r->certificate != NULL || r->hides_caller) {
         r->host = mem_dup(r->x->host.p, r->x->host.len);
+        r->client_host = mem_dup(r->x->client_host.p, r->x->client_host.len);
+    }
     struct script_exchange *x = r->x;
     r->x = NULL;
     script_wait_until_add(r);

@@ -70,7 +70,8 @@ struct script_run {
     char *caller;      /* the same for the caller; NULL: anonymous */
     char *certificate; /* the same for its mTLS certificate */
     size_t certificate_len;
-    char *host;        /* the same for the host, if one of those two or the next is set */
+    char *host; /* the same for both hosts, if there is a caller, even a hidden one */
+    char *client_host;
     bool hides_caller; /* of its continuation */
     uint64_t client;   /* the same for script_run_client() */
     int unsettled;     /* unsettled promises of ctx.waitUntil() and of a cancelled call */

@@ -21,6 +21,7 @@ struct script_bindings {
     void (*body_feed_end)(struct script_run *r, enum script_side side, const char *error);
     void (*body_fail)(struct script_run *r, const char *error);
     void (*body_drop)(struct script_run *r);
+    bool (*body_awaits_client)(const struct script_run *r);
     void (*body_detach)(struct script_run *r, const struct script_exchange *x);
     void (*body_end_waits)(struct script_run *r); /* host_collector_end_waits() */
 

@@ -18,7 +18,7 @@ export const middleware = (code, before = '') => `import { middleware } from "dg
     export default middleware(async (request, next, ctx) => { ${code} });`;
 
 export class Bench {
-    site = new Site({ 'www/file': 'file', 'www/large': LARGE });
+    site = new Site({ 'www/file': 'file', 'www/large': LARGE, 'www/a.html': '<b>old</b>', 'www/a.json': '{"a":1,"secret":2}' });
     requests = 0; // that the upstream has got
     open = new Set(); // its responses that have not ended
     #count = 0;
@@ -40,6 +40,11 @@ export class Bench {
         if (how === 'large') return res.end(LARGE);
         if (how === 'gzip') return res.writeHead(200, { 'Content-Encoding': 'gzip', ETag: '"1"' }).end(gzipSync('text'));
         if (how === 'broken') return res.write('start', () => res.destroy());
+        if (how === 'moved') return res.writeHead(301, { Location: `${req.url}/` }).end();
+        if (how === 'untyped') {
+            res.writeHead(200, { 'WWW-Authenticate': ['Negotiate', 'Basic'], 'X-Target': req.url }).addTrailers({ 'X-Sum': '1' });
+            return res.end('<html>');
+        }
         if (how === 'file') return res.end(`upstream ${req.headers['x-in'] ?? ''} ${body}`);
         res.writeHead(200, how === 'cached' ? { 'Cache-Control': 'public, max-age=600' } : { 'Set-Cookie': ['a=1', 'b=2'], 'X-Internal': '1' });
         res.end(JSON.stringify({ number, method: req.method, url: req.url, headers: req.headers, body: body.length > 1000 ? digest(body) : String(body) }));
@@ -48,10 +53,11 @@ export class Bench {
     async start() {
         await Promise.all([this.#upstream, this.#grpc].map((server) => once(server.listen(0, '127.0.0.1'), 'listening')));
         new WebSocketServer({ server: this.#upstream }).on('connection', (socket) => socket.on('message', (data) => socket.send(`echo ${data}`)));
-        const proxy = { enable_h2c: true, static_dirs: [`*:${this.site.path('www')}`], access_log: 'json', access_log_file: this.site.path('access.log') };
+        const proxy = { enable_h2c: true, trusted_proxies: ['127.0.0.2'], static_dirs: [`*:${this.site.path('www')}`], access_log: 'json', access_log_file: this.site.path('access.log') };
         this.gateway = await new Gateway({ workers: 1, proxy }).start();
         this.upstreamUrl = `http://127.0.0.1:${this.#upstream.address().port}`;
         await this.gateway.put('service', { name: 'up', urls: [this.upstreamUrl] });
+        await this.gateway.put('service', { name: 'paths', urls: [this.upstreamUrl], rewriteRedirects: 'paths' });
         await this.gateway.put('service', { name: 'dead', urls: ['http://127.0.0.1:1'] });
         await this.gateway.put('service', { name: 'grpc', urls: [`h2c://127.0.0.1:${this.#grpc.address().port}`] });
         return this;

@@ -216,6 +216,7 @@ test('upstreams are not asked for what only the client can answer', async () => 
     const whole = await route(revise(`u.setBody(u.body.pipeThrough(${UPPER}));`));
     assert.equal((await gateway.proxy(`${whole}/whole`)).status, 200);
     assert.equal((await gateway.proxy(`${whole}/part`)).status, 502);
+    assert.equal((await gateway.proxy(`${whole}/plain`, { headers: { Range: 'bytes=0-9' } })).text, TEXT.toUpperCase());
 });
 
 test('a request body that a module makes loses what described the old one', async () => {

@@ -240,7 +240,6 @@ test('what the header fields of a request may be', async () => {
     assert.equal(got.headers['x-empty'], '');
     assert.equal(got.headers['x-text'], 'grün'); // one byte for each character
     assert.equal(got.headers['x-last'], '1');
-    assert.equal(await run('fetch(BASE + "/echo", { headers: { "X-Text": "z\u0142oty" } })'), '! a header value has characters above U+00FF');
     const many = (n) => `fetch(BASE + "/echo", { headers: Array.from({ length: ${n} }, (_, i) => ["x-" + i, "v"]) }).then((r) => r.status)`;
     assert.equal(await run(many(200)), '200');
     const tooLarge = '! the URL and the headers are too large: at most 256 headers, 262144 bytes';
@@ -327,7 +326,6 @@ test('the bytes of header values survive in both directions', async () => {
     const text = await exchange(path, 'Cookie: k=\xc3\xa0\r\n');
     has(text, ['x-byte: \xe9', 'x-text: \xc3\xa9\xc5\x82', 'set-cookie: c=\xe9']);
     assert.match(text, /\r\n\r\n195,160$/);
-    assert.match(await exchange(await handler('try { new Headers({ a: "\\u0142" }) } catch (e: any) { ctx.response().send(e.name + ": " + e.message) }')), /TypeError: a header value has characters above U\+00FF$/);
     await up.close();
 });
 

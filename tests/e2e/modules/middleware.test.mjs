@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import http from 'node:http';
 import http2 from 'node:http2';
-import { json } from 'node:stream/consumers';
+import { json, text as textOf } from 'node:stream/consumers';
 import test, { after, before } from 'node:test';
 import WebSocket from 'ws';
 import { until } from '../lib/gateway.mjs';
@@ -164,18 +164,112 @@ eachWay('a callback queue keeps each caller', async (route) => {
     assert.deepEqual(await Promise.all(callers.map(async (caller) => (await get(`${path}/`, as(caller))).json.headers?.['x-user'])), callers);
 });
 
-eachWay('a range keeps its headers, also if the response is cloned', async (route) => {
-    for (const code of ['const response = await next(); await response.clone().text(); return response;', 'await next(); return next();']) {
+eachWay('a range that is passed on keeps its headers', async (route) => {
+    for (const code of ['const response = await next(); return new Response(response.body, response);', 'await next(); return next();']) {
         const { status, text, headers } = await get(`${await route(code, bench.folder)}/file`, { headers: { Range: 'bytes=1-2' } });
         assert.deepEqual([status, text, headers['content-range'], 'etag' in headers], [206, 'il', 'bytes 1-2/4', true], code);
     }
 });
 
-eachWay('a range does not pass a redaction', async (route) => {
-    for (const args of ['(await response.text()).replace("file", ""), response', 'await response.clone().text()', 'response.body.pipeThrough(new TransformStream()), response']) {
-        const { status } = await get(`${await route(`const response = await next(); return new Response(${args});`, bench.folder)}/file`, { headers: { Range: 'bytes=1-2' } });
-        assert.ok(status >= 500, `${args}: ${status}`);
+eachWay('a range that is read or replaced becomes the whole body, unless the module asked for it', async (route) => {
+    for (const [result, expected] of [
+        ['new Response((await response.text()).replace(/,.*2/, ""), response)', '{"a":1}'],
+        ['Response.json((await response.json()).a)', '1'],
+        ['editJson(response, (body) => { delete body.secret; })', '{"a":1}'],
+        ['new Response(response.body.pipeThrough(new TransformStream()), response)', '{"a":1,"secret":2}'],
+        ['(await response.clone().text()).includes("secret") ? new Response("found") : response', 'found'],
+        ['new Response(await (await next(new Request(request, { headers: { Range: "bytes=2-2" } }))).text())', 'a'],
+    ]) {
+        const path = await route(`const response = await next(); return ${result};`, bench.folder, 'import { editJson } from "dgate";');
+        const { status, text, headers } = await get(`${path}/a.json`, { headers: { Range: 'bytes=1-2' } });
+        assert.deepEqual([status, text, headers['content-range']], [200, expected, undefined], result);
     }
+});
+
+eachWay('a returning visitor gets the edited page, and 304 for the rest', async (route) => {
+    const plain = await bench.route([], bench.folder);
+    const path = await route(`const response = await next();
+        if (!response.headers.get("Content-Type")?.startsWith("text/html")) return response;
+        return new HTMLRewriter().on("b", { element(e) { e.setInnerContent("new"); } }).transform(response);`, bench.folder);
+    for (const [file, status, text] of [['a.html', 200, '<b>new</b>'], ['a.json', 304, ''], ['large', 304, '']]) {
+        const known = (await get(`${plain}/${file}`, { method: 'HEAD' })).headers;
+        for (const headers of [{ 'If-None-Match': known.etag }, { 'If-Modified-Since': known['last-modified'] }]) {
+            const response = await get(`${path}/${file}`, { headers });
+            assert.deepEqual([response.status, response.text, response.headers.etag], [status, text, status === 304 ? known.etag : undefined], file);
+        }
+    }
+    assert.equal((await get(`${path}/a.json`, { headers: { 'If-None-Match': '"other"' } })).status, 200);
+});
+
+eachWay('a response keeps its missing type, header lines and trailers, and the target its bytes', async (route) => {
+    const path = `${await route(MARK)}/{a}/untyped?f='a'`;
+    const [response] = await once(http.get(bench.gateway.proxyUrl, { path, headers: { TE: 'trailers' } }), 'response');
+    await once(response.resume(), 'end');
+    const { headers, rawHeaders, trailers } = response;
+    assert.deepEqual([headers['content-type'], rawHeaders.filter((text) => /^www-auth/i.test(text)).length, trailers['x-sum']], [undefined, 2, '1']);
+    const [direct] = await once(http.get(bench.gateway.proxyUrl, { path: path.replace(/^\/\w+/, await bench.route([])) }), 'response');
+    assert.equal(headers['x-target'].replace(/^\/\w+/, ''), direct.resume().headers['x-target'].replace(/^\/\w+/, ''));
+});
+
+eachWay('a prefix that is added, removed or replaced is mapped back in Location', async (route) => {
+    const path = await route('return next(request.headers.get("X-To"));', { service: 'paths' });
+    for (const to of ['/moved', `/b${path}/moved`, '/b/moved'])
+        assert.equal((await get(`${path}/moved`, { headers: { 'X-To': to } })).headers.location, `${path}/moved/`, to);
+    assert.equal((await get(`${path}/other`, { headers: { 'X-To': '/b/moved' } })).headers.location, '/b/moved/');
+});
+
+eachWay('a GET with a body can be copied and edited, and a header can be any text', async (route) => {
+    const path = await route(`const copy = new Request(request, { headers: new Headers(request.headers) });
+        copy.headers.set("X-User", "\\u0141ukasz");
+        return next(await editJson(copy, (body) => { body.size = 10; }));`, {}, 'import { editJson } from "dgate";');
+    const headers = { 'Content-Type': 'application/json', 'Content-Length': 2, 'X-Bytes': '\xe9' };
+    const sent = await json((await once(http.request(`${bench.gateway.proxyUrl}${path}/`, { headers }).end(Buffer.from('{}')), 'response'))[0]);
+    assert.deepEqual([sent.method, sent.body, Buffer.from(sent.headers['x-user'], 'latin1').toString(), sent.headers['x-bytes']], ['GET', '{"size":10}', '\u0141ukasz', '\xe9']);
+});
+
+test('request.url has the host that a trusted proxy names', async () => {
+    const path = await bench.route(middleware(`if (request.url.endsWith("/outer")) return ctx.fetchRoute(new URL("inner", request.url));
+        await next();
+        return new Response(new URL((await next()).url).origin + " " + request.url);`));
+    const headers = { 'X-Forwarded-For': '192.0.2.9', 'X-Forwarded-Proto': 'https', 'X-Forwarded-Host': 'shop.example' };
+    for (const [localAddress, origin] of [['127.0.0.2', 'https://shop.example'], ['127.0.0.1', bench.gateway.proxyUrl]]) {
+        const [response] = await once(http.get(`${bench.gateway.proxyUrl}${path}/outer`, { localAddress, headers }), 'response');
+        assert.equal(await textOf(response), `${origin} ${origin}${path}/inner`);
+    }
+});
+
+test('the time that a client takes for its body does not count for wall', async () => {
+    await bench.gateway.module('patient', middleware('return next(request.clone());'), { limits: { wall: '100ms' } });
+    await bench.gateway.module('stuck', middleware('await request.text(); await new Promise(() => {});'), { limits: { wall: '100ms' } });
+    const [patient, stuck] = [await bench.route([], { modules: ['patient'] }), await bench.route([], { modules: ['stuck'] })];
+    const upload = http.request(`${bench.gateway.proxyUrl}${patient}/`, { method: 'PUT', headers: { Expect: '100-continue' } });
+    const responded = once(upload, 'response');
+    await once(upload, 'continue');
+    upload.write('a');
+    for (let i = 0; i < 2; i++) assert.deepEqual(outcome(await get(`${stuck}/`, { method: 'PUT', body: 'a' })), [504, 'module_timeout']);
+    upload.end('b');
+    assert.equal((await json((await responded)[0])).body, 'ab');
+});
+
+test('a request counts once while it is active', async () => {
+    const active = async () => Number(/^dgate_requests_active\S* (\d+)$/m.exec((await bench.gateway.admin('GET', '/metrics')).text)[1]);
+    const request = http.get(`${bench.gateway.proxyUrl}${await bench.route(WAYS['an inner request'](MARK))}/hang`).on('error', () => {});
+    await until('the upstream has it', () => bench.open.size === 1);
+    await until('it counts once', async () => (await active()) === 1);
+    request.destroy();
+    await until('it has ended', async () => (await active()) === 0);
+});
+
+test('request.path keeps the escapes of its unchanged segments', async () => {
+    const path = await bench.route(`export function requestModifier(ctx) {
+        const request = ctx.request();
+        request.path = request.headers.get("X-To").replace("*", () => request.path);
+    }`);
+    for (const rest of ['/group%2Frepo', '/a%3Bb/caf%E9/100%25']) {
+        for (const to of ['/v2*', '*/raw', '*.json', '*'])
+            assert.equal((await get(path + rest, { headers: { 'X-To': to } })).json.url, to.replace('*', path + rest));
+    }
+    assert.equal((await get(`${path}/a%2Fb`, { headers: { 'X-To': '/fixed/b' } })).json.url, '/fixed/b');
 });
 
 eachWay('the sticky cookie names the endpoint whose response is returned', async (route) => {
@@ -228,8 +322,7 @@ test('further calls count once for limits, and the body limit bounds a clone', a
     const path = await bench.route(middleware('await next(request.clone()); await next(request.clone()); return next(request);'), { rateLimit: 2, ratePeriod: '1h' });
     assert.equal((await get(`${path}/`, { method: 'POST', body: 'data' })).json.body, 'data');
     const upload = http.request(`${bench.gateway.proxyUrl}${path}/`, { method: 'PUT' }).on('error', () => {});
-    assert.equal((await json((await once(upload.end(LARGE), 'response'))[0])).code, 'module_failed');
-    await bench.gateway.logged('module_body_max');
+    assert.equal((await json((await once(upload.end(LARGE), 'response'))[0])).code, 'module_body_too_large');
     assert.equal((await get(`${path}/`)).status, 429);
 });
 
@@ -288,6 +381,7 @@ test('a request has one log line and one trace', async () => {
     const lines = await bench.logOf(await get(`${path}/`));
     assert.deepEqual(lines.map((l) => [l.status, l.upstream, l.service, l.custom_start, l.custom_end]), [[200, bench.upstreamUrl, 'up', 1, 1]]);
     const { steps } = await until('the trace has the request', async () => (await gateway.admin('GET', `/api/v1/traces/${id}`)).json.data.requests[0]);
+    assert.equal(steps.find((s) => s.type === 'upstream').name, bench.upstreamUrl, JSON.stringify(steps));
     assert.deepEqual(steps.map((s) => s.type).filter((type) => type !== 'gateway'), ['route', 'module', 'module', 'module', 'upstream', 'module', 'module', 'response']);
 });
 

@@ -10,6 +10,7 @@
 #include "core/base/now.h"
 #include "core/base/time_units.h"
 #include "core/codec/http/cache_control.h"
+#include "core/codec/http/validators.h"
 #include "core/shm/node_http_cache.h"
 #include "core/shm/node_segment.h"
 #include "core/shm/node_series.h"
@@ -313,7 +314,7 @@ static enum proxy_action on_response(struct proxy_request *r, const void *config
         return proxy_error_out_of_memory(r);
     /* The client's preconditions were removed to get a storable response: evaluate them now. */
     if (c->may_store && head->status == 200 && cache_response_is_not_modified(r, &head->headers))
-        cache_response_make_304(head);
+        validators_make_304(head);
     return PROXY_NEXT;
 }
 

@@ -5,6 +5,7 @@
 #include "core/base/container.h"
 #include "core/base/now.h"
 #include "core/codec/http/http_date.h"
+#include "core/codec/http/validators.h"
 #include "proxy/policies/cache/cache_body.h"
 #include "proxy/policies/cache/cache_state.h"
 #include "proxy/request/downstream/proxy_response.h"
@@ -14,61 +15,17 @@
 
 /* --- conditional requests --- */
 
-/* Strips the weakness indicator from an entity tag. */
-static struct str opaque(struct str tag)
-{
-    return str_starts(tag, STR("W/")) ? str_skip(tag, 2) : tag;
-}
-
-/* Returns true if the list has tag (RFC 9110 section 8.8.3.2). Entity tags may contain commas. */
-static bool has_tag(struct str list, struct str tag, bool is_strong)
-{
-    const struct str wanted = is_strong ? tag : opaque(tag);
-    if (str_eq(str_trim(list), STR("*")))
-        return true;
-    for (size_t from = str_index(list, '"', 0); from < list.len;) {
-        const size_t to = str_index(list, '"', from + 1);
-        if (to == list.len)
-            return false;
-        const bool is_weak = str_ends(str_slice(list, 0, from), STR("W/"));
-        if (str_eq(str_slice(list, from, to + 1), wanted) && !(is_strong && is_weak))
-            return true;
-        from = str_index(list, '"', to + 1);
-    }
-    return false;
-}
-
-static bool is_unchanged_since(struct str since, const struct http_headers *fields)
-{
-    const struct str changed = http_head_value(fields, STR("Last-Modified"));
-    int64_t since_s = 0;
-    int64_t modified = 0;
-    return http_date_parse(since, &since_s) &&
-           http_date_parse(changed.len > 0 ? changed : http_head_value(fields, STR("Date")),
-                           &modified) &&
-           modified <= since_s;
-}
-
-static bool is_not_modified(struct str if_none_match, struct str if_modified_since,
-                            const struct http_headers *fields)
-{
-    if (if_none_match.len == 0)
-        return if_modified_since.len > 0 && is_unchanged_since(if_modified_since, fields);
-    const struct str tag = http_head_value(fields, STR("ETag"));
-    return tag.len > 0 && has_tag(if_none_match, tag, false);
-}
-
 bool cache_response_is_not_modified(const struct proxy_request *r,
                                     const struct http_headers *fields)
 {
     const struct cache_request *c = cache_state_of(r);
-    return is_not_modified(c->if_none_match, c->if_modified_since, fields);
+    return validators_is_not_modified(c->if_none_match, c->if_modified_since, fields);
 }
 
 bool cache_response_satisfies(const struct http_headers *request, const struct http_headers *fields)
 {
-    return is_not_modified(http_head_value(request, STR("If-None-Match")),
-                           http_head_value(request, STR("If-Modified-Since")), fields);
+    return validators_is_not_modified(http_head_value(request, STR("If-None-Match")),
+                                      http_head_value(request, STR("If-Modified-Since")), fields);
 }
 
 bool cache_response_is_expected(const struct proxy_request *r)
@@ -76,20 +33,9 @@ bool cache_response_is_expected(const struct proxy_request *r)
     const struct cache_request *c = cache_state_of(r);
     const struct http_headers *fields = &c->entry.fields;
     if (c->if_match.len > 0)
-        return has_tag(c->if_match, http_head_value(fields, STR("ETag")), true);
-    return c->if_unmodified_since.len == 0 || is_unchanged_since(c->if_unmodified_since, fields);
-}
-
-void cache_response_make_304(struct http_head *head)
-{
-    static const enum http_header_id content_headers[] = {HTTP_HEADER_CONTENT_TYPE,
-                                                          HTTP_HEADER_CONTENT_ENCODING};
-    head->status = 304;
-    head->reason = http_head_reason(304);
-    head->content_length = HTTP_LENGTH_UNKNOWN;
-    head->no_body = true;
-    for (size_t i = 0; i < ARRAY_LEN(content_headers); i++)
-        (void)http_head_remove_id(&head->headers, content_headers[i]);
+        return validators_has_tag(c->if_match, http_head_value(fields, STR("ETag")), true);
+    return c->if_unmodified_since.len == 0 ||
+           validators_is_unchanged_since(c->if_unmodified_since, fields);
 }
 
 /* --- range requests --- */
@@ -261,7 +207,7 @@ enum proxy_action cache_response_send(struct proxy_request *r)
     if (!add_cache_headers(r, cache_entry_age(&c->entry, now_mono_ns())))
         return proxy_error_out_of_memory(r);
     if (s.is_not_modified)
-        cache_response_make_304(&y->head);
+        validators_make_304(&y->head);
     else if (s.kind != RANGE_NONE && !apply_range(r, s.kind, s.range))
         return proxy_error_out_of_memory(r);
     proxy_attempt_cancel(r);

@@ -24,9 +24,6 @@ bool cache_response_is_not_modified(const struct proxy_request *r,
 bool cache_response_satisfies(const struct http_headers *request,
                               const struct http_headers *fields);
 
-/* Turns the response into a 304. */
-void cache_response_make_304(struct http_head *head);
-
 /* Returns true if the entry meets the request's If-Match or If-Unmodified-Since. If not, only the
  * upstream knows whether it has that version (RFC 9111 section 4.3.2). */
 bool cache_response_is_expected(const struct proxy_request *r);

@@ -189,9 +189,7 @@ enum proxy_action static_response_begin(struct proxy_request *r, struct static_r
     if (s->upstream_headers != NULL && !str_eq(request->method, STR("GET")) &&
         !str_eq(request->method, STR("HEAD")))
         return send_head(r, s, 200, &ranges);
-    const struct http_headers *conditions =
-        s->upstream_headers != NULL ? &request->headers : static_response_request(r);
-    switch (static_conditions_check(conditions, s->file, &range)) {
+    switch (static_conditions_check(static_response_request(r), s->file, &range)) {
     case STATIC_CONDITIONS_FAILED:
         return proxy_error_reject(r, PROXY_CODE_PRECONDITION_FAILED,
                                   "the file does not match the precondition", (struct str){0});

@@ -17,6 +17,7 @@
 #include "proxy/request/modules/module_buffer.h"
 #include "proxy/request/modules/module_call.h"
 #include "proxy/request/modules/module_canary.h"
+#include "proxy/request/modules/module_conditions.h"
 #include "proxy/request/modules/module_continuation.h"
 #include "proxy/request/modules/module_error.h"
 #include "proxy/request/modules/module_error_format.h"
@@ -134,6 +135,8 @@ static bool complete_headers(struct proxy_request *r, const struct http_headers 
 enum proxy_action proxy_response_send_head(struct proxy_request *r)
 {
     struct proxy_response *response = &r->response;
+    if (r->modules != NULL)
+        module_conditions_evaluate(r);
     const struct http_headers received = response->head.headers;
     if (!complete_headers(r, &received) || !proxy_sticky_add_cookie(r) ||
         !proxy_policy_send_head(r, &response->head))

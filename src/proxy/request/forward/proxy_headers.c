@@ -250,6 +250,26 @@ static void remove_conditional_headers(struct proxy_request *r)
     }
 }
 
+static void withhold(const struct proxy_request *r, struct http_headers *list, struct str name,
+                     struct str *withheld)
+{
+    const struct str sent = http_head_value(&r->down->request->headers, name);
+    if (sent.len > 0 && str_eq(http_head_value(list, name), sent)) {
+        (void)http_head_remove(list, name);
+        *withheld = sent;
+    }
+}
+
+void proxy_headers_withhold_validators(const struct proxy_request *r, struct http_headers *list)
+{
+    const struct str method = r->down->request->method;
+    if (!route_modules_may_edit_response(r->program) ||
+        (!str_eq(method, STR("GET")) && !str_eq(method, STR("HEAD"))))
+        return;
+    withhold(r, list, STR("If-None-Match"), &r->script->if_none_match);
+    withhold(r, list, STR("If-Modified-Since"), &r->script->if_modified_since);
+}
+
 /* Restricts Accept-Encoding to the codings that the gateway can decode for a streaming module. */
 static bool limit_codings(struct proxy_request *r)
 {
@@ -285,8 +305,10 @@ bool proxy_headers_adapt_for_modules(struct proxy_request *r)
 {
     if (!proxy_request_has_function(r, SCRIPT_RESPONSE_MODIFIER))
         return true;
-    if (!proxy_request_reads_response(r))
+    if (!proxy_request_reads_response(r)) {
+        proxy_headers_withhold_validators(r, &r->headers);
         return limit_codings(r);
+    }
     remove_conditional_headers(r);
     return http_head_set(&r->headers, &r->down->arena, STR("Accept-Encoding"), STR("identity"));
 }

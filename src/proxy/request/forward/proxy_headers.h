@@ -49,4 +49,8 @@ static inline bool proxy_headers_hide_client(const struct proxy_request *r)
     return r->script != NULL && r->script->hides_client;
 }
 
+/* If r's modules may edit the response, removes the client's If-None-Match and If-Modified-Since
+ * from a list that r passes on. module_conditions_evaluate() applies them. */
+void proxy_headers_withhold_validators(const struct proxy_request *r, struct http_headers *list);
+
 #endif

@@ -33,26 +33,57 @@ static struct str without_base(const struct proxy_request *r, struct str path)
     return base.len > 0 && is_below(path, base) ? str_skip(path, base.len) : path;
 }
 
-/* Returns the prefix that stripPath removed, or empty if the upstream already added it. If the
- * upstream request itself began with the prefix, then a matching path is the upstream's own and
- * still needs it. */
-static struct str prefix_for(const struct proxy_request *r, struct str path)
+/* The starts in which the client's path and the upstream's differ. */
+struct prefixes {
+    struct str stripped;
+    struct str added;
+};
+
+/* A module has changed a prefix if both paths end in the same segments. Otherwise its path says
+ * nothing about other paths, and *ret stays. */
+static void find_module_prefixes(struct str client, struct str sent, struct prefixes *ret)
 {
-    const bool has_prefix = r->stripped_prefix.len > 0 && is_below(path, r->stripped_prefix) &&
-                            !is_below(without_base(r, r->attempt.target), r->stripped_prefix);
-    return has_prefix ? (struct str){0} : r->stripped_prefix;
+    size_t same = 0;
+    for (size_t n = 1; n <= client.len && n <= sent.len; n++) {
+        if (client.p[client.len - n] != sent.p[sent.len - n])
+            break;
+        if (client.p[client.len - n] == '/')
+            same = n;
+    }
+    if (same > 1 || same == client.len || same == sent.len) {
+        *ret = (struct prefixes){str_slice(client, 0, client.len - same),
+                                 str_slice(sent, 0, sent.len - same)};
+    }
+}
+
+static struct prefixes prefixes_of(const struct proxy_request *r)
+{
+    struct prefixes p = {r->stripped_prefix, str_slice(r->upstream_path, 0, r->added_prefix_len)};
+    if (r->script != NULL && r->script->path_written && r->added_prefix_len == 0)
+        find_module_prefixes(r->path, r->upstream_path, &p);
+    return p;
+}
+
+/* Returns the stripped prefix, or empty if the upstream already added it. If the upstream request
+ * itself began with the prefix, then a matching path is the upstream's own and still needs it. */
+static struct str prefix_for(const struct proxy_request *r, struct str stripped, struct str path)
+{
+    const bool has_prefix = stripped.len > 0 && is_below(path, stripped) &&
+                            !is_below(without_base(r, r->attempt.target), stripped);
+    return has_prefix ? (struct str){0} : stripped;
 }
 
 /* Undoes stripPath or a replaced prefix: removes from *path what the gateway added, and returns
  * what it stripped. A path outside the added prefix has no counterpart, and stays. */
 static struct str restore_prefix(const struct proxy_request *r, struct str *path)
 {
-    if (r->added_prefix_len == 0)
-        return prefix_for(r, *path);
-    if (!is_below(*path, str_slice(r->upstream_path, 0, r->added_prefix_len)))
+    const struct prefixes p = prefixes_of(r);
+    if (p.added.len == 0)
+        return prefix_for(r, p.stripped, *path);
+    if (!is_below(*path, p.added))
         return (struct str){0};
-    *path = str_skip(*path, r->added_prefix_len);
-    return r->stripped_prefix;
+    *path = str_skip(*path, p.added.len);
+    return p.stripped;
 }
 
 /* Returns the explicit or default port of an authority, or 0 if it is invalid. *host has no
@@ -169,6 +200,8 @@ static bool edit_location(const struct proxy_request *r, struct str url, bool pa
     struct str prefix = restore_prefix(r, &path);
     while (str_starts(prefix, STR("//"))) /* the client chose it, and it must not name a host */
         prefix = str_skip(prefix, 1);
+    if (str_eq(prefix, STR("/")))
+        prefix.len = 0;
     /* The added prefix itself gets no slash, or an upstream that removes slashes would loop. */
     const bool is_bare = prefix.len > 0 && path.len < whole && !str_starts(path, STR("/"));
     /* Collapse leading slashes: "//" would name another host, and browsers treat a backslash as a
@@ -285,7 +318,7 @@ static bool edit_cookie_path(const struct proxy_request *r, struct str cookie, s
         return move_edit(c, given, cookie);
     /* With a ";" in its path, a client could add attributes. */
     if (s->rewrite_redirects != MODEL_REDIRECTS_PATHS || !str_starts(given, STR("/")) ||
-        str_contains(r->stripped_prefix, STR(";")))
+        str_contains(prefixes_of(r).stripped, STR(";")))
         return false;
     struct str path = without_base(r, given);
     const struct str prefix = restore_prefix(r, &path);

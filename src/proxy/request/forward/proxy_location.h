@@ -1,5 +1,5 @@
 /* Redirect rewriting: makes upstream URLs in a response point to the gateway. It reverses what
- * routing and the service's URL did to the host and path, as far as the service's rewriteRedirects
+ * routing, modules and the service's URL did to the host and path, as far as the service's rewriteRedirects
  * allows. The service's own rules, such as locationRewrites, take precedence. */
 #ifndef PROXY_REQUEST_FORWARD_PROXY_LOCATION_H
 #define PROXY_REQUEST_FORWARD_PROXY_LOCATION_H

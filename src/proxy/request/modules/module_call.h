@@ -34,6 +34,7 @@ struct proxy_modules {
     struct module_websocket *websocket;        /* NULL: they use none of the request's */
     struct module_restart *event_stream;       /* NULL: the response carries none */
     struct module_next *next;                  /* NULL: the program has no middleware */
+    struct str client_range; /* its Range, until the request starts over without */
     struct script_outcome outcome;
     enum script_shortage shortage; /* of that call */
     /* Only in a continuation: its parent's state, and the path that the program has fetched. */

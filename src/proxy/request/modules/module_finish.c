@@ -69,6 +69,7 @@ void module_finish_prepare(struct proxy_request *r, struct script_run *run)
         .path = copy(f, x->path),
         .query = copy(f, x->query),
         .host = copy(f, x->host),
+        .client_host = copy(f, x->client_host),
         .secure = x->secure,
         .certificate = copy(f, x->certificate),
         .tls_cipher = x->tls_cipher,

@@ -6,6 +6,7 @@
 #include "proxy/request/modules/module_bodies.h"
 #include "proxy/request/modules/module_buffer.h"
 #include "proxy/request/modules/module_call.h"
+#include "proxy/request/modules/module_conditions.h"
 #include "proxy/request/modules/module_events.h"
 #include "proxy/request/modules/module_next.h"
 #include "proxy/request/modules/module_reject.h"
@@ -166,17 +167,13 @@ static struct str validate_body(const struct proxy_request *r)
         return STR("responseModifier consumed the upstream's body without setting a new one");
     if (x->watch.members.len > 0 && x->streams_body)
         return STR("a response whose events are watched cannot be replaced with a stream");
-    /* A module that set Range expects a partial body. When modules buffer the body, the client's
-     * Range was removed. */
-    const bool range_from_module =
-        proxy_request_reads_response(r) && http_head_find_name(&r->headers, STR("Range")) != NULL;
     const bool keeps_range =
         proxy_request_has_middleware(r) &&
         http_head_find_name(&x->upstream_headers, STR("Content-Range")) != NULL;
     if (r->modules->is_partial && x->upstream_body.was_read && replaced_body(x) &&
-        !range_from_module && !keeps_range)
-        return STR("responseModifier replaced a partial (206) body; remove the Range header from "
-                   "the request in a module that changes bodies");
+        !module_conditions_has_own_range(r) && !keeps_range)
+        return STR(
+            "a module replaced a partial (206) body, and DGate cannot request the whole one");
     return no_detail;
 }
 
@@ -257,6 +254,8 @@ enum proxy_action module_response_apply(struct proxy_request *r)
     if (first_event_is_awaited(r) && !m->x.awaits_body)
         return begin_watching(r);
     r->modules->x.has_upstream = false;
+    if (module_conditions_needs_whole(r))
+        return module_retry_without_range(r);
     if (m->outcome.status != SCRIPT_OK) {
         proxy_attempt_cancel(r);
         r->deciding_policy = 0; /* the failure is not that of the policy that has responded */

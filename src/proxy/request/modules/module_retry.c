@@ -5,6 +5,7 @@
 #include "proxy/request/forward/proxy_balancer.h"
 #include "proxy/request/forward/proxy_endpoint.h"
 #include "proxy/request/forward/proxy_hops.h"
+#include "proxy/request/forward/proxy_identity.h"
 #include "proxy/request/forward/proxy_upload.h"
 #include "proxy/request/modules/module_call.h"
 #include "proxy/request/modules/proxy_fallback.h"
@@ -221,6 +222,25 @@ enum proxy_action module_retry_restart(struct proxy_request *r)
     r->modules->saved->count++;
     proxy_request_count(r, PROXY_COUNTER_RETRIES);
     return restore(r);
+}
+
+enum proxy_action module_retry_without_range(struct proxy_request *r)
+{
+    struct proxy_modules *m = r->modules;
+    (void)http_head_remove(&m->saved->headers, STR("Range"));
+    (void)http_head_remove(&m->saved->headers, STR("If-Range"));
+    m->client_range = (struct str){0};
+    m->is_partial = false;
+    m->has_passed_modifiers = false;
+    r->times.cpu_ns += script_run_cpu_ns(r->run);
+    script_run_detach(r->run);
+    buf_finish(&m->x.response_body);
+    m->x.streams_body = false;
+    m->x.chosen_position = 0;
+    r->run = script_run_create(r->program, &m->x);
+    return proxy_identity_filter_fetches(r, m->x.first_headers, r->run)
+               ? restore(r)
+               : proxy_error_out_of_memory(r);
 }
 
 /* The position of a continuation is valid only in its own program. */

@@ -30,4 +30,7 @@ enum proxy_action module_retry_adopt_service(struct proxy_request *r);
 /* Lets the policies that run after the modules start over. Requires r->policy. */
 void module_retry_reset_policies(struct proxy_request *r);
 
+/* Starts the request over in a new run, without the client's Range (module_conditions.h). */
+enum proxy_action module_retry_without_range(struct proxy_request *r);
+
 #endif

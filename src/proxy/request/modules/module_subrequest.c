@@ -169,13 +169,21 @@ static bool is_nested(const struct module_subrequest *s)
     return s->rest != NULL && (s->rest->position & SCRIPT_POSITION_NEXT) != 0;
 }
 
+static bool prepare_nested(struct module_subrequest *s, struct arena *a, struct http_headers *given)
+{
+    const struct proxy_request *outer = s->parent->request;
+    proxy_headers_withhold_validators(outer, &s->head->headers);
+    return nested_head_restore_target(a, s->head, module_continuation_path(outer),
+                                      outer->modules->next->query) &&
+           nested_head_build(a, s->head, &s->parent->head, outer->script, given);
+}
+
 /* Makes s->head the received request. *given gets the upstream's headers of a continuation. */
 static bool prepare_head(struct module_subrequest *s, struct arena *a, struct http_headers *given)
 {
     const struct parent *p = s->parent;
     if (is_nested(s))
-        return p->request != NULL &&
-               nested_head_build(a, s->head, &p->head, p->request->script, given);
+        return p->request != NULL && prepare_nested(s, a, given);
     if ((s->rest != NULL && !borrow_headers(a, &s->head->headers, given)) ||
         !complete_head(a, s->head, p))
         return false;
@@ -212,7 +220,9 @@ static bool serve(void *user, struct exchange *x)
         r->is_inner = s->rest->position == SCRIPT_POSITION_NEXT;
         r->is_further = !r->is_inner || p->request->is_further;
     }
-    if (!r->is_inner)
+    if (r->is_inner)
+        s->proxy->stats.active--; /* its outer request counts */
+    else
         proxy_request_count(r, PROXY_COUNTER_REQUESTS);
     r->headers = given;
     r->wake.run(&r->wake);
@@ -286,7 +296,7 @@ static bool copy_claims(struct parent *p, const struct trusted_proxies_claims *c
 static bool copy_request(struct parent *p, const struct proxy_request *r)
 {
     const struct exchange *x = r->down;
-    const struct str authority = x->request->authority;
+    const struct str authority = client_ip_host(r);
     p->peer = x->peer;
     p->listener_port = x->listener_port;
     p->secure = x->secure;
@@ -433,14 +443,28 @@ struct exchange *module_subrequest_open_inner(struct proxy_request *r,
     return x;
 }
 
+/* Returns the further next() whose response r sends, or NULL. */
+static const struct rest *chosen_rest(const struct proxy_request *r)
+{
+    const struct parent *p = held_parent(r);
+    const struct rest *rest = p != NULL ? p->rests : NULL;
+    while (rest != NULL && rest->position != r->modules->x.chosen_position)
+        rest = rest->next;
+    return rest;
+}
+
+bool module_subrequest_has_trailers(const struct proxy_request *r)
+{
+    const struct rest *rest = chosen_rest(r);
+    return rest != NULL && rest->end.headers.n > 0;
+}
+
 const struct http_headers *module_subrequest_pass_trailers(struct proxy_request *r,
                                                            const struct http_headers *trailers)
 {
-    const struct parent *p = held_parent(r);
-    for (const struct rest *rest = p != NULL ? p->rests : NULL; rest != NULL; rest = rest->next) {
-        if (rest->position == r->modules->x.chosen_position)
-            trailers = rest->end.headers.n > 0 ? &rest->end.headers : NULL;
-    }
+    const struct rest *rest = chosen_rest(r);
+    if (rest != NULL)
+        trailers = rest->end.headers.n > 0 ? &rest->end.headers : NULL;
     /* At the arena's limit the response lacks its status, which clients take for a failure. */
     if (r->is_nested && !r->is_inner && trailers != NULL) {
         (void)!http_head_copy(&r->subrequest->parent->arena,

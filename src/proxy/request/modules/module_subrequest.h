@@ -29,6 +29,9 @@ void module_subrequest_end(struct proxy_request *r);
 const struct http_headers *module_subrequest_pass_trailers(struct proxy_request *r,
                                                            const struct http_headers *trailers);
 
+/* Returns true if that response has ended with trailers already. */
+bool module_subrequest_has_trailers(const struct proxy_request *r);
+
 /* Step SUBREQUEST: enforces the limits above, and that the namespace is still the same. Begins a
  * continuation. */
 enum proxy_action module_subrequest_check(struct proxy_request *r);

@@ -1,5 +1,7 @@
 #include "proxy/request/modules/nested_head.h"
 
+#include <string.h>
+
 #include "core/base/container.h"
 
 /* Folders, error pages and handshakes read these from the received head, and must obey middleware. */
@@ -54,4 +56,40 @@ bool nested_head_build(struct arena *a, struct http_head *head, const struct htt
     head->te_trailers = client->te_trailers;
     return set_copy(list, a, STR("traceparent"), outer->traceparent) &&
            set_copy(list, a, STR("tracestate"), outer->tracestate);
+}
+
+/* Returns true if given is sent, with at most the escapes that the URL parser adds. */
+static bool is_parsed_form(struct str given, struct str sent)
+{
+    static const char digits[] = "0123456789ABCDEF";
+    for (size_t i = 0; i < sent.len; i++) {
+        const unsigned char c = (unsigned char)sent.p[i];
+        const char escape[] = {'%', digits[c >> 4], digits[c & 15]};
+        if (str_starts(given, str_slice(sent, i, i + 1)))
+            given = str_skip(given, 1);
+        else if ((c > '~' || strchr("\"'<>^`{|}", c) != NULL) &&
+                 str_starts(given, (struct str){escape, sizeof(escape)}))
+            given = str_skip(given, sizeof(escape));
+        else
+            return false;
+    }
+    return given.len == 0;
+}
+
+bool nested_head_restore_target(struct arena *a, struct http_head *head, struct str path,
+                                struct str query)
+{
+    const struct str target = head->target;
+    if (str_index(target, '%', 0) == target.len)
+        return true;
+    const size_t mark = str_index(target, '?', 0);
+    const bool has_query = mark < target.len;
+    const struct str given_path = str_slice(target, 0, mark);
+    const struct str given_query = str_skip(target, mark + has_query);
+    if (!is_parsed_form(given_path, path))
+        path = given_path;
+    if (!is_parsed_form(given_query, query))
+        query = given_query;
+    return arena_printf(a, &head->target, "%.*s%s%.*s", (int)path.len, path.p, has_query ? "?" : "",
+                        (int)query.len, query.len > 0 ? query.p : "");
 }

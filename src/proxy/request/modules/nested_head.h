@@ -11,4 +11,9 @@ bool nested_head_build(struct arena *a, struct http_head *head, const struct htt
                        const struct script_exchange *outer, struct http_headers *given)
     __attribute__((warn_unused_result));
 
+/* A further next() has a parsed URL. This gives back the bytes of the outer request's path and
+ * query, if the module has not changed them. Returns false at the arena's limit. */
+bool nested_head_restore_target(struct arena *a, struct http_head *head, struct str path,
+                                struct str query) __attribute__((warn_unused_result));
+
 #endif

@@ -21,6 +21,7 @@
 #include "proxy/request/modules/module_breaker.h"
 #include "proxy/request/modules/module_bypass.h"
 #include "proxy/request/modules/module_call.h"
+#include "proxy/request/modules/module_conditions.h"
 #include "proxy/request/modules/module_continuation.h"
 #include "proxy/request/modules/module_event_stream.h"
 #include "proxy/request/modules/module_events.h"
@@ -121,6 +122,8 @@ void proxy_modules_reset_exchange(struct proxy_request *r)
     x->fails_fast = false;
     x->hides_client = false;
     x->handles_body_error = false;
+    x->used_partial = false;
+    x->if_none_match = x->if_modified_since = (struct str){0};
     x->response_status = 0;
     x->response_sent = false;
     x->rejection = NULL;
@@ -147,6 +150,7 @@ static bool fill_exchange(struct proxy_request *r)
     x->path_flags = r->proxy->options.path_flags;
     x->query = r->query;
     x->host = head->authority;
+    x->client_host = client_ip_host(r);
     x->secure = client_ip_secure(r);
     x->certificate = proxy_mtls_certificate(r);
     x->tls_cipher = r->down->tls_cipher;
@@ -183,8 +187,9 @@ static bool begin_run(struct proxy_request *r)
     if (m->repeats == 0)
         arena_init(&m->arena, r->proxy->options.module_memory);
     m->x.arena = &m->arena;
-    const bool may_restart =
-        route_modules_may_retry(r->program) || route_modules_may_await(r->program);
+    m->client_range = http_head_value(&r->headers, STR("Range"));
+    const bool may_restart = m->client_range.len > 0 || route_modules_may_retry(r->program) ||
+                             route_modules_may_await(r->program);
     if ((may_restart && !module_retry_save(r)) || !fill_exchange(r))
         return false;
     r->run = script_run_create(r->program, &m->x);
@@ -281,6 +286,8 @@ enum proxy_action proxy_modules_request_modified(struct proxy_request *r)
     const struct proxy_modules *m = r->modules;
     if (m->pending)
         return PROXY_SUSPEND;
+    if (m->x.used_partial && module_conditions_needs_whole(r))
+        return module_retry_without_range(r);
     if (m->outcome.status != SCRIPT_OK)
         return module_call_failed(r, PROXY_CODE_MODULE_FAILED, "module failed");
     if (m->outcome.responded)
@@ -458,6 +465,8 @@ bool proxy_modules_build_response(struct proxy_request *r)
             has_stream ? x->stream_length : module_bodies_length(response->body, no_body),
         .no_body = no_body,
     };
+    if (x->chosen_position != 0 && !no_body && module_subrequest_has_trailers(r))
+        response->head.content_length = HTTP_LENGTH_UNKNOWN; /* HTTP/1.1 needs chunks for them */
     return true;
 }
 

@@ -114,9 +114,9 @@ static void log_request(const struct proxy_request *r)
 void proxy_end_done(struct proxy_request *r)
 {
     struct proxy_stats *stats = &r->proxy->stats;
-    assert(!r->running && stats->active > 0);
-    stats->active--;
+    assert(!r->running && (r->is_inner || stats->active > 0));
     if (!r->is_inner) {
+        stats->active--;
         proxy_request_count(r, proxy_stats_status_counter(r->response.status));
         proxy_grpc_count(r);
         proxy_stats_observe(stats, PROXY_HISTOGRAM_REQUEST,

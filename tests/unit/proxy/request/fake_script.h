@@ -249,6 +249,12 @@ bool route_modules_may_read_messages(const struct route_modules *p)
     return false;
 }
 
+bool route_modules_may_edit_response(const struct route_modules *p)
+{
+    (void)p;
+    return false;
+}
+
 bool route_modules_may_retry(const struct route_modules *p)
 {
     (void)p;
