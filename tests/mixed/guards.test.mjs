@@ -62,7 +62,7 @@ test('an upgrade is rejected until each response that gains a module accepts it'
         const { status, stderr } = spawnSync(SERVER, ['--check', '-c', node.file], { cwd: node.dir, encoding: 'utf8' });
         const lines = [...stderr.matchAll(/also runs around .* add the tag (\S+) to route (\w+)/g)];
         assert.deepEqual([status, lines.map((line) => line[2])], [1, ['edited', 'health', 'moved']], stderr);
-        assert.match(stderr, /module default\/typo does not load after the upgrade, because requestModifier is exported but has no value/);
+        assert.match(stderr, /after the upgrade, module default\/typo cannot run: requestModifier is exported but has no value/);
         for (const [, tag, name] of lines) await node.put('route', { name, paths: [`/${name}`], ...routes[name], tags: [tag] });
         await node.module('typo', 'export function requestModifier() {}');
         await upgrade(node);

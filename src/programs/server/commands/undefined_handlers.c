@@ -20,10 +20,8 @@ static void on_loaded(void *user, const json_t *problems, const struct err *erro
     struct check *c = user;
     const struct str text = json_text_member(json_array_get(problems, 0), "unusable");
     if (error == NULL && str_ends(text, STR(" is exported but has no value"))) {
-        log_error(
-            "change",
-            "module %s/%s does not load after the upgrade, because %.*s; export a function or null",
-            c->module->ns, c->module->name, STR_ARG(text));
+        log_error("change", "after the upgrade, module %s/%s %.*s; export a function or null",
+                  c->module->ns, c->module->name, STR_ARG(text));
         c->ok = false;
     }
     loop_stop(c->loop);
