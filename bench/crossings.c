@@ -285,7 +285,7 @@ int main(int argc, char **argv)
 {
     if (argc > 1)
         name_filter = argv[1];
-    script_vm_prepare_process();
+    vm_state_prepare_process();
     measure_jsc();
     measure_modules();
     return 0;

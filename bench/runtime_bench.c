@@ -10,6 +10,7 @@
 #include "script/script_fixture.h"
 #include "script/vm/realm.h"
 #include "script/vm/script_vm.h"
+#include "script/vm/vm_state.h"
 
 enum { REALMS = 16, ROUNDS = 20000, REPEATS = 9 };
 
@@ -132,7 +133,7 @@ int main(int argc, char **argv)
                                          .fetches = 32,
                                          .timers = 64};
     struct fixture *f = fixture_create(&limits);
-    script_vm_start(f->vm);
+    vm_state_start(f->vm);
     contexts(f);
     for (size_t i = 0; i < ARRAY_LEN(EXPRESSIONS); i++)
         if (argc < 2 || strstr(EXPRESSIONS[i].name, argv[1]) != NULL)

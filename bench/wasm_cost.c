@@ -66,7 +66,7 @@ int main(int argc, char **argv)
     read_file(argv[2], &original);
     if (wasm_meter(buf_str(&original), &metered, &sizes, &e) != ERR_OK)
         fail(argv[2], e.msg);
-    script_vm_prepare_process();
+    vm_state_prepare_process();
     JSGlobalContextRef ctx = JSGlobalContextCreate(NULL);
     JSValueRef exception = NULL;
     const struct buf *binary = strcmp(argv[3], "metered") == 0 ? &metered : &original;

@@ -535,7 +535,7 @@ struct str script_function_name(enum script_function f);
 /* Sets the process-wide options that JavaScriptCore reads on first use. Call it early in a process
  * that will run modules: script_vm_create() does not require it, but threads that already exist
  * keep their signal mask. */
-void script_vm_prepare_process(void);
+void vm_state_prepare_process(void);
 
 /* Creates a VM. The JavaScript engine starts with the first program. Borrows loop and bindings
  * (script/host/host_bindings.h); copies limits and host. */

@@ -197,7 +197,7 @@ static void open_sockets(struct harness *s, const struct fetch_options *fetch)
 void harness_open(struct harness *s, const struct config *config)
 {
     open_validator(s, &config->limits);
-    script_vm_prepare_process();
+    vm_state_prepare_process();
     s->loop = loop_create();
     s->config = config;
     const struct kv_store_options storage = change_setup_kv_store(config);

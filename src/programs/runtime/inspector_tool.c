@@ -56,7 +56,7 @@ static bool serve(uint16_t port, struct err *e)
 {
     struct tool t = {0};
     struct loop *loop = loop_create();
-    script_vm_prepare_process();
+    vm_state_prepare_process();
     struct tool_script *script = tool_script_create(js_tool_inspect, on_send, &t, e);
     t.port = script != NULL ? inspector_port_create(loop, script, &port, e) : NULL;
     t.links = t.port != NULL ? inspector_links_create(loop, script, e) : NULL;

@@ -16,6 +16,7 @@
 #include "core/io/ipc.h"
 #include "script/jsc/clock_gettime.h"
 #include "script/jsc/jsc_inspector.h"
+#include "script/vm/engine_state.h"
 #include "script/vm/realm.h"
 #include "script/vm/script_vm.h"
 #include "script/vm/vm_entry.h"
@@ -121,14 +122,14 @@ static void on_poll(struct timeout *t)
 {
     struct vm_entry entry;
     timeout_set(t, POLL_MS);
-    if (js_engine_is_releasing(inspector.vm) || !jsc_inspector_has_work())
+    if (engine_state_is_releasing(inspector.vm) || !jsc_inspector_has_work())
         return;
     struct realm *realm = realm_get(js_engine_current(inspector.vm), str_of(inspector.ns), NULL);
     if (realm == NULL)
         return;
     vm_entry_begin(&entry, realm, NULL, NULL, STR("(debugger)"));
     jsc_inspector_work();
-    js_engine_drain_microtasks(realm->shard);
+    engine_state_drain_microtasks(realm->shard);
     (void)vm_entry_end(&entry);
     timeout_set(t, 1);
 }
@@ -189,6 +190,7 @@ void script_inspector_open(struct script_vm *vm)
     }
     (void)fcntl(inspector.notices, F_SETFL, 0);
     inspector.vm = vm;
+    vm->is_inspected = true;
     timeout_init(&inspector.poll, vm->loop, on_poll);
     jsc_inspector_prepare_process();
 }
@@ -197,9 +199,4 @@ void script_inspector_close(void)
 {
     if (inspector.vm != NULL)
         timeout_finish(&inspector.poll);
-}
-
-bool script_inspector_is_open(void)
-{
-    return inspector.vm != NULL;
 }

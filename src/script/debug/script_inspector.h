@@ -15,9 +15,6 @@ struct script_vm;
 void script_inspector_open(struct script_vm *vm);
 void script_inspector_close(void);
 
-/* If so, only the inspector may run the GLib context. */
-bool script_inspector_is_open(void);
-
 /* Announces a module's script, which is parsed but has not run, and waits for its breakpoints. Call
  * it within a VM entry. */
 void script_inspector_add(const struct realm *realm, const struct model_module *m, const char *url);

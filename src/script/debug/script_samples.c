@@ -12,6 +12,7 @@
 #include "core/codec/mappings.h"
 #include "script/jsc/jsc_sampler.h"
 #include "script/modules/script_code.h"
+#include "script/vm/engine_state.h"
 #include "script/vm/realm.h"
 #include "script/vm/script_vm.h"
 
@@ -139,7 +140,7 @@ static void add_stack(const struct batch *b, const json_t *frames)
 
 static void add_shard(struct batch *b, const struct js_shard *shard, bool continues)
 {
-    js_engine_lock(shard);
+    engine_state_lock(shard);
     json_t *samples = jsc_sampler_take(shard->group, continues);
     const json_t *sources = json_object_get(samples, "sources");
     const json_t *traces = json_object_get(samples, "traces");

@@ -4,6 +4,7 @@
 #include "script/modules/route_modules.h"
 #include "script/vm/script_vm.h"
 #include "script/vm/vm_entry.h"
+#include "script/vm/vm_state.h"
 
 JSValueRef host_argument(JSContextRef ctx, size_t argc, const JSValueRef argv[], size_t i)
 {
@@ -26,7 +27,7 @@ struct script_run *host_run_or_detached(JSContextRef ctx, size_t argc, const JSV
     struct script_vm *vm = vm_entry_vm();
     script_vm_drain_outbox(vm);
     vm->outbox->summary_handle = 0;
-    struct script_run *r = script_vm_find(vm, host_number(ctx, argc, argv, 0));
+    struct script_run *r = vm_state_find(vm, host_number(ctx, argc, argv, 0));
     if (r == NULL)
         (void)jsvalue_throw(ctx, exception, "the request has ended");
     return r;

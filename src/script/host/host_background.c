@@ -7,6 +7,7 @@
 #include "script/modules/route_modules.h"
 #include "script/runs/script_background.h"
 #include "script/vm/vm_entry.h"
+#include "script/vm/vm_state.h"
 
 /* Returns the module that arguments 0 and 1 name, by program number and name, or NULL. */
 static struct script_module *find(JSContextRef ctx, size_t argc, const JSValueRef argv[],
@@ -46,7 +47,7 @@ static JSValueRef move(HOST_PARAMETERS)
 {
     struct route_modules *p = NULL;
     struct script_module *module = find(ctx, argc, argv, &p);
-    struct script_run *r = script_vm_find(vm_entry_vm(), host_number(ctx, argc, argv, 2));
+    struct script_run *r = vm_state_find(vm_entry_vm(), host_number(ctx, argc, argv, 2));
     if (module != NULL && r != NULL && r->is_background)
         script_background_move(r, p, module);
     return JSValueMakeUndefined(ctx);

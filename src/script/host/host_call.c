@@ -10,6 +10,7 @@
 #include "script/runs/script_handover.h"
 #include "script/runs/script_wait_until.h"
 #include "script/vm/vm_entry.h"
+#include "script/vm/vm_state.h"
 
 static JSValueRef install(HOST_PARAMETERS)
 {
@@ -35,7 +36,7 @@ static JSValueRef tick(HOST_PARAMETERS)
 static JSValueRef alive(HOST_PARAMETERS)
 {
     const double handle = host_number(ctx, argc, argv, 0);
-    return JSValueMakeBoolean(ctx, script_vm_find(vm_entry_vm(), handle) != NULL);
+    return JSValueMakeBoolean(ctx, vm_state_find(vm_entry_vm(), handle) != NULL);
 }
 
 /* Returns the run for (handle, call) if that call is still in progress. Drains the outbox first,
@@ -44,7 +45,7 @@ static struct script_run *calling_run(JSContextRef ctx, size_t argc, const JSVal
 {
     struct script_vm *vm = vm_entry_vm();
     script_vm_drain_outbox(vm);
-    struct script_run *r = script_vm_find(vm, host_number(ctx, argc, argv, 0));
+    struct script_run *r = vm_state_find(vm, host_number(ctx, argc, argv, 0));
     const uint32_t call = (uint32_t)host_number(ctx, argc, argv, 1);
     return r != NULL && r->calling && !r->ended && r->call == call ? r : NULL;
 }
@@ -76,7 +77,7 @@ static JSValueRef done(HOST_PARAMETERS)
 /* keep(handle, change): adjusts the count of unsettled ctx.waitUntil() promises */
 static JSValueRef keep(HOST_PARAMETERS)
 {
-    struct script_run *r = script_vm_find(vm_entry_vm(), host_number(ctx, argc, argv, 0));
+    struct script_run *r = vm_state_find(vm_entry_vm(), host_number(ctx, argc, argv, 0));
     if (r != NULL)
         script_wait_until_adjust(r, (int)host_number(ctx, argc, argv, 1));
     return JSValueMakeUndefined(ctx);
@@ -87,7 +88,7 @@ static JSValueRef resume(HOST_PARAMETERS)
 {
     struct script_vm *vm = vm_entry_vm();
     script_vm_drain_outbox(vm); /* the outbox holds the commands of only one request */
-    struct script_run *r = script_vm_find(vm, host_number(ctx, argc, argv, 0));
+    struct script_run *r = vm_state_find(vm, host_number(ctx, argc, argv, 0));
     vm_entry_switch(vm->entry, r);
     return JSValueMakeBoolean(ctx, r != NULL);
 }
@@ -95,7 +96,7 @@ static JSValueRef resume(HOST_PARAMETERS)
 /* watchClient(handle): a module listens to request.signal */
 static JSValueRef watch_client(HOST_PARAMETERS)
 {
-    const struct script_run *r = script_vm_find(vm_entry_vm(), host_number(ctx, argc, argv, 0));
+    const struct script_run *r = vm_state_find(vm_entry_vm(), host_number(ctx, argc, argv, 0));
     if (r != NULL && r->x != NULL)
         r->x->watches_client = true;
     return JSValueMakeUndefined(ctx);

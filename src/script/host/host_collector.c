@@ -23,6 +23,7 @@
 #include "script/runs/script_pending.h"
 #include "script/vm/script_vm.h"
 #include "script/vm/vm_entry.h"
+#include "script/vm/vm_state.h"
 
 enum { TEXT_MAX = 96 };
 
@@ -243,7 +244,7 @@ void host_collector_detach(struct script_run *r)
 /* Returns the collector for (handle, id); NULL: it has ended with its request. */
 static struct host_collector *find(JSContextRef ctx, size_t argc, const JSValueRef argv[])
 {
-    const struct script_run *r = script_vm_find(vm_entry_vm(), host_number(ctx, argc, argv, 0));
+    const struct script_run *r = vm_state_find(vm_entry_vm(), host_number(ctx, argc, argv, 0));
     const double id = host_number(ctx, argc, argv, 1);
     if (r == NULL)
         return NULL;

@@ -13,6 +13,7 @@
 #include "script/jsc/jsvalue.h"
 #include "script/vm/script_vm.h"
 #include "script/vm/vm_entry.h"
+#include "script/vm/vm_state.h"
 
 enum { NAME_MAX_BYTES = 256, VALUE_MAX_BYTES = 64 * 1024 };
 enum { ALL_MAX_BYTES = 512 * 1024 * 1024 }; /* above the largest limits.module_request_memory */
@@ -363,7 +364,7 @@ static JSValueRef claim_unchanged(HOST_PARAMETERS)
 /* fieldsOfClient(handle): [name, value, ...] as received; undefined once the request has ended */
 static JSValueRef list_received(HOST_PARAMETERS)
 {
-    const struct script_run *r = script_vm_find(vm_entry_vm(), host_number(ctx, argc, argv, 0));
+    const struct script_run *r = vm_state_find(vm_entry_vm(), host_number(ctx, argc, argv, 0));
     if (r == NULL || r->x == NULL || r->function == SCRIPT_REQUEST_FINISHED)
         return JSValueMakeUndefined(ctx);
     const struct http_headers *received = r->x->client_headers;

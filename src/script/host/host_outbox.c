@@ -8,6 +8,7 @@
 #include "script/host/host_message.h"
 #include "script/runs/script_run.h"
 #include "script/vm/script_vm.h"
+#include "script/vm/vm_state.h"
 
 enum outbox_command {
     COMMAND_FIELD,  /* sets a header: side, name length, padding, u32 value length; name, value */
@@ -75,7 +76,7 @@ void host_outbox_drain(struct script_vm *vm)
     struct outbox *o = vm->outbox;
     const size_t used = o->used < OUTBOX_SIZE ? o->used : OUTBOX_SIZE;
     o->used = 0;
-    struct script_run *r = used > 0 ? script_vm_find(vm, o->handle) : NULL;
+    struct script_run *r = used > 0 ? vm_state_find(vm, o->handle) : NULL;
     if (r != NULL && r->x == NULL)
         r = NULL; /* the request has ended */
     bool fits = true;

@@ -14,6 +14,7 @@
 #include "script/pubsub/pubsub_stream.h"
 #include "script/runs/script_pending.h"
 #include "script/vm/vm_entry.h"
+#include "script/vm/vm_state.h"
 
 struct events {
     struct script_pending pending;
@@ -118,7 +119,7 @@ static double id_of(const struct events *s)
 static struct events *find(JSContextRef ctx, size_t argc, const JSValueRef argv[])
 {
     const double id = host_number(ctx, argc, argv, 1);
-    const struct script_run *r = script_vm_find(vm_entry_vm(), host_number(ctx, argc, argv, 0));
+    const struct script_run *r = vm_state_find(vm_entry_vm(), host_number(ctx, argc, argv, 0));
     if (r == NULL)
         return NULL;
     ilist_for_each (n, &r->pending) {

@@ -10,6 +10,7 @@
 #include "script/jsc/jsvalue.h"
 #include "script/runs/script_pending.h"
 #include "script/vm/vm_entry.h"
+#include "script/vm/vm_state.h"
 
 enum { CLOSE_TRY_AGAIN_LATER = 1013, UNCONNECTED_MAX = 16 };
 
@@ -80,7 +81,7 @@ static void disconnect(struct pubsub_subscriber *subscriber, enum pubsub_hub_rea
 static struct socket_subscriber *find(JSContextRef ctx, size_t argc, const JSValueRef argv[])
 {
     const double id = host_number(ctx, argc, argv, 1);
-    const struct script_run *r = script_vm_find(vm_entry_vm(), host_number(ctx, argc, argv, 0));
+    const struct script_run *r = vm_state_find(vm_entry_vm(), host_number(ctx, argc, argv, 0));
     if (r == NULL)
         return NULL;
     ilist_for_each (n, &r->pending) {
@@ -130,7 +131,7 @@ static JSValueRef subscriber_open(HOST_PARAMETERS)
 static JSValueRef subscriber_connect(HOST_PARAMETERS)
 {
     const double id = host_number(ctx, argc, argv, 3);
-    struct script_run *r = script_vm_find(vm_entry_vm(), host_number(ctx, argc, argv, 2));
+    struct script_run *r = vm_state_find(vm_entry_vm(), host_number(ctx, argc, argv, 2));
     struct socket_subscriber *s = find(ctx, argc, argv);
     if (s == NULL || s->socket != NULL)
         return JSValueMakeUndefined(ctx);

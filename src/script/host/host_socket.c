@@ -19,6 +19,7 @@
 #include "script/modules/route_modules.h"
 #include "script/runs/script_pending.h"
 #include "script/vm/vm_entry.h"
+#include "script/vm/vm_state.h"
 
 enum {
     QUIET_MS = 100, /* a socket without traffic for this long does not delay a worker's exit */
@@ -74,7 +75,7 @@ static void trace_begin(struct host_socket *s, const struct tcp_client_target *t
 
 static void trace_end(struct host_socket *s, struct str error)
 {
-    const struct script_run *r = script_vm_find(s->run->vm, s->opener);
+    const struct script_run *r = vm_state_find(s->run->vm, s->opener);
     if (s->traced != NULL && r != NULL && r->x != NULL && r->x->fetch_observer != NULL)
         r->x->fetch_observer->end(r->x->stream_user, s->traced, 0, error);
     s->traced = NULL;
@@ -111,7 +112,7 @@ static void on_event(void *user)
 /* Returns the socket that the first two arguments name, or NULL if its background has ended. */
 static struct host_socket *find(JSContextRef ctx, size_t argc, const JSValueRef argv[])
 {
-    const struct script_run *r = script_vm_find(vm_entry_vm(), host_number(ctx, argc, argv, 0));
+    const struct script_run *r = vm_state_find(vm_entry_vm(), host_number(ctx, argc, argv, 0));
     const double id = host_number(ctx, argc, argv, 1);
     struct host_socket *s = id >= 0 && id < (double)table.n ? table.v[(size_t)id] : NULL;
     return s != NULL && s->run == r ? s : NULL;
@@ -119,7 +120,7 @@ static struct host_socket *find(JSContextRef ctx, size_t argc, const JSValueRef 
 
 static bool is_run(double handle, const struct script_run *r)
 {
-    return script_vm_find(r->vm, handle) == r;
+    return vm_state_find(r->vm, handle) == r;
 }
 
 void host_socket_stop(const struct script_run *r)
@@ -172,7 +173,7 @@ static void note_writer(struct host_socket *s)
 /* Returns true if only one request has used the socket, and that has ended. */
 static bool is_leftover(const struct host_socket *s)
 {
-    return s->opener > 0 && !s->is_reused && script_vm_find(s->run->vm, s->opener) == NULL;
+    return s->opener > 0 && !s->is_reused && vm_state_find(s->run->vm, s->opener) == NULL;
 }
 
 /* A pool would use a leftover socket before it opens another. */

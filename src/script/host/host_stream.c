@@ -13,6 +13,7 @@
 #include "script/runs/script_pending.h"
 #include "script/vm/script_vm.h"
 #include "script/vm/vm_entry.h"
+#include "script/vm/vm_state.h"
 
 struct host_stream {
     struct script_pending pending;
@@ -272,7 +273,7 @@ static JSValueRef take_encoded(HOST_PARAMETERS)
 /* streamCancel(handle, id) */
 static JSValueRef cancel_by_id(HOST_PARAMETERS)
 {
-    const struct script_run *r = script_vm_find(vm_entry_vm(), host_number(ctx, argc, argv, 0));
+    const struct script_run *r = vm_state_find(vm_entry_vm(), host_number(ctx, argc, argv, 0));
     struct host_stream *s = r != NULL ? find(r, host_number(ctx, argc, argv, 1)) : NULL;
     if (s != NULL)
         cancel(s);

@@ -13,6 +13,7 @@
 #include "script/runs/script_job.h"
 #include "script/runs/script_pending.h"
 #include "script/vm/vm_entry.h"
+#include "script/vm/vm_state.h"
 
 enum { TEXT_MAX = 256, REASON_MAX = 4 * WEBSOCKET_CONTROL_MAX };
 
@@ -332,7 +333,7 @@ static JSValueRef connect_side(HOST_PARAMETERS)
 /* Any request of the namespace may use a connection. */
 static struct host_websocket *socket_in(JSContextRef ctx, size_t argc, const JSValueRef argv[])
 {
-    return find(script_vm_find(vm_entry_vm(), host_number(ctx, argc, argv, 0)),
+    return find(vm_state_find(vm_entry_vm(), host_number(ctx, argc, argv, 0)),
                 host_number(ctx, argc, argv, 1));
 }
 

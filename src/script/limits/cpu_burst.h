@@ -22,7 +22,7 @@ struct cpu_burst {
 struct cpu_burst_user {
     struct str ns;
     uint64_t program; /* route_modules_fingerprint() */
-    uint64_t client;  /* script_run_client(); 0: none */
+    uint64_t client;  /* run_state_client(); 0: none */
 };
 
 void cpu_burst_init(struct cpu_burst *b, uint64_t size_ms);

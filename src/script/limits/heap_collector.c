@@ -4,9 +4,10 @@
 
 #include "core/base/now.h"
 #include "core/base/time_units.h"
-#include "script/debug/script_inspector.h"
 #include "script/jsc/jsc_private.h"
+#include "script/vm/engine_state.h"
 #include "script/vm/script_vm.h"
+#include "script/vm/vm_state.h"
 
 enum {
     MIB = 1 << 20,
@@ -24,23 +25,11 @@ enum {
     WAIT_SHARE = 5,        /* the same while a call waits for the result */
 };
 
-/* JavaScriptCore attaches its timers to the GLib context that is the thread's default when it
- * starts, or else to one that no other code can run. Only the sweeper's timer is wanted: without
- * it, dead objects keep their memory until others of the same size need it. */
-void heap_collector_prepare_process(void)
-{
-    GMainContext *context = g_main_context_new();
-    g_main_context_push_thread_default(context);
-    g_main_context_unref(context);
-    if (jsc_disable_collection_timers != NULL)
-        jsc_disable_collection_timers();
-}
-
 /* A timer of an instance that is being released would wait for the end of that release. */
 static void run_timers(const struct script_vm *vm)
 {
     GMainContext *context = g_main_context_get_thread_default();
-    if (js_engine_is_releasing(vm) || script_inspector_is_open())
+    if (engine_state_is_releasing(vm) || vm->is_inspected)
         return;
     for (int i = 0; i < GLIB_ITERATIONS && g_main_context_iteration(context, FALSE); i++) {
     }
@@ -48,7 +37,7 @@ static void run_timers(const struct script_vm *vm)
 
 static size_t budget_of(const struct script_vm *vm)
 {
-    return script_vm_budget(vm) + vm->retired_bytes;
+    return vm_state_budget(vm) + vm->retired_bytes;
 }
 
 static void note_start(struct script_vm *vm, size_t growth, bool is_full, uint64_t cost_us)
@@ -84,7 +73,7 @@ static void note_growth(struct heap_collector *c, size_t growth)
 
 static void note_synchronous(struct script_vm *vm, uint64_t began_ns)
 {
-    const size_t growth = script_vm_growth(vm);
+    const size_t growth = vm_state_growth(vm);
     note_start(vm, growth, true, (now_mono_ns() - began_ns) / NS_PER_US);
     note_end(vm, growth);
     timeout_clear(&vm->collector.poll);
@@ -123,11 +112,11 @@ static void on_poll(struct timeout *t)
     if (is_collecting)
         return;
     if (c->polls++ == 0) {
-        note_end(vm, script_vm_growth(vm));
+        note_end(vm, vm_state_growth(vm));
         return;
     }
     if (c->polls % FLOOR_POLLS == 0)
-        note_growth(c, script_vm_growth(vm));
+        note_growth(c, vm_state_growth(vm));
     run_timers(vm);
 }
 
@@ -178,7 +167,7 @@ static bool has_left_too_much(const struct script_vm *vm)
 {
     const struct heap_collector *c = &vm->collector;
     return MIN(c->floor_bytes, c->used_bytes) > budget_of(vm) &&
-           script_vm_has_grown_by(vm, budget_of(vm));
+           vm_state_has_grown_by(vm, budget_of(vm));
 }
 
 void heap_collector_check(struct script_vm *vm)
@@ -187,8 +176,8 @@ void heap_collector_check(struct script_vm *vm)
     if (vm->current == NULL || !is_settled(vm))
         return;
     const bool is_over = has_left_too_much(vm);
-    if (is_over ? !c->was_full : script_vm_has_grown_by(vm, halfway(vm, c->floor_bytes)))
-        collect(vm, script_vm_growth(vm), is_over || c->used_bytes > halfway(vm, c->live_bytes));
+    if (is_over ? !c->was_full : vm_state_has_grown_by(vm, halfway(vm, c->floor_bytes)))
+        collect(vm, vm_state_growth(vm), is_over || c->used_bytes > halfway(vm, c->live_bytes));
 }
 
 size_t heap_collector_live_since(struct script_vm *vm, uint64_t since_ms)
@@ -199,14 +188,14 @@ size_t heap_collector_live_since(struct script_vm *vm, uint64_t since_ms)
     if (c->started_ms > since_ms)
         return c->live_bytes;
     if (loop_now_ms(vm->loop) - c->started_ms >= c->cost_us * WAIT_SHARE / US_PER_MS)
-        collect(vm, script_vm_growth(vm), true);
+        collect(vm, vm_state_growth(vm), true);
     return SIZE_MAX;
 }
 
 bool heap_collector_lacks_room(const struct script_vm *vm, size_t bytes)
 {
     const size_t budget = budget_of(vm);
-    return vm->current != NULL && script_vm_has_grown_by(vm, budget > bytes ? budget - bytes : 0);
+    return vm->current != NULL && vm_state_has_grown_by(vm, budget > bytes ? budget - bytes : 0);
 }
 
 void heap_collector_make_room(struct script_vm *vm, size_t bytes)

@@ -29,9 +29,6 @@ struct heap_collector {
     struct timeout poll;
 };
 
-/* Call it once, before JavaScriptCore starts, on the thread that will run JavaScript. */
-void heap_collector_prepare_process(void);
-
 void heap_collector_init(struct script_vm *vm);
 void heap_collector_finish(struct script_vm *vm);
 

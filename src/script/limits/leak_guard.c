@@ -1,27 +1,25 @@
 #include "script/limits/leak_guard.h"
 
 #include <stdlib.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/base/now.h"
-#include "script/jsc/process_memory.h"
+#include "script/limits/leak_meter.h"
 #include "script/modules/route_modules.h"
 #include "script/runs/script_run.h"
+#include "script/vm/engine_state.h"
 #include "script/vm/realm.h"
 #include "script/vm/script_vm.h"
+#include "script/vm/vm_state.h"
 
 enum {
     MIB = 1 << 20,
-    SAMPLE_NS = 250000, /* JavaScript time between two readings of the page faults */
     DRAIN_MS = 5000,
     MISSES_MAX = 3,
     REPEATS_MAX = 2,
-    RUN_LIVE_MAX = 64 * MIB,    /* what one run may add to a heap above its limit */
-    RUN_GROWTH_MAX = 128 * MIB, /* the same, including garbage */
-    OVERSHOOT_MAX = 192 * MIB,  /* while realms drain; well below the hard limit */
+    OVERSHOOT_MAX = 192 * MIB, /* while realms drain; well below the hard limit */
 };
 
 /* The realms of the current instance, the largest first. */
@@ -37,75 +35,18 @@ static size_t smaller(size_t a, size_t b)
     return a < b ? a : b;
 }
 
-/* Page faults are the weights for the census. A run that allocates much takes longer than the
- * interval, so it gets its own faults. Short runs get them in proportion to their time. */
-void leak_guard_charge(struct realm *r, uint64_t took_ns)
-{
-    struct leak_guard *g = &r->vm->leaks;
-    struct rusage usage;
-    g->unsampled_ns += took_ns;
-    if (g->unsampled_ns < SAMPLE_NS)
-        return;
-    g->unsampled_ns = 0;
-    r->memory.weight++; /* a kernel that reports no faults leaves the time as the weight */
-    if (getrusage(RUSAGE_THREAD, &usage) != 0)
-        return;
-    r->memory.weight += (uint64_t)usage.ru_minflt - g->faults;
-    g->faults = (uint64_t)usage.ru_minflt;
-}
-
-size_t leak_guard_late_max(const struct script_vm *vm)
-{
-    return vm->limits.heap_bytes / 16;
-}
-
-void leak_guard_charge_late(struct script_run *r, size_t process_bytes)
-{
-    const size_t now = process_memory_anonymous();
-    const size_t bytes =
-        smaller(now - smaller(now, process_bytes), leak_guard_late_max(r->vm) - r->late_bytes);
-    r->late_bytes += bytes;
-    r->program->realm->late_bytes += bytes;
-}
-
-bool leak_guard_still_leaks(const struct realm *r)
-{
-    return r->late_bytes >= 2 * leak_guard_late_max(r->vm);
-}
-
-/* A young collection costs as much as survives it, so it is cheap for a run that only makes
- * garbage. A realm that is alone has no neighbor to be mistaken for. */
-bool leak_guard_stops_run(struct realm *r, struct leak_guard_watch *w)
-{
-    const struct js_engine *engine = r->engine;
-    if (engine->realms.count < 2 && ilist_empty(&engine->retired) && r->vm->old == NULL) {
-        const bool was_on = w->is_on;
-        w->is_on = true;
-        r->vm->leaks.has_stopped_run = was_on;
-        JSGarbageCollect(r->ctx);
-        return was_on;
-    }
-    const size_t live = heap_handle_collect_young(&r->shard->heap);
-    const size_t growth = script_vm_growth(r->vm);
-    if (!w->is_on)
-        *w = (struct leak_guard_watch){.is_on = true, .live_bytes = live, .growth = growth};
-    w->live_bytes = smaller(w->live_bytes, live);
-    return live > w->live_bytes + smaller(r->vm->limits.heap_bytes / 4, RUN_LIVE_MAX) ||
-           growth > w->growth + RUN_GROWTH_MAX;
-}
-
 static size_t level_of(const struct script_vm *vm)
 {
-    const size_t growth = script_vm_growth(vm);
+    const size_t growth = vm_state_growth(vm);
     const size_t reusable =
-        smaller(js_shards_free_bytes(&vm->current->shards), js_engine_margin(vm) / 2);
+        smaller(js_shards_free_bytes(&vm->current->shards), engine_state_margin(vm) / 2);
     return growth - smaller(growth, reusable + vm->retired_bytes);
 }
 
 /* The release of several realms leaves an eighth of the limit free, or the next one would follow at once. */
 static size_t target_of(const struct script_vm *vm)
 {
-    return script_vm_budget(vm) - (vm->limits.heap_bytes / 8);
+    return vm_state_budget(vm) - (vm->limits.heap_bytes / 8);
 }
 
 static void collect(struct script_vm *vm)
@@ -126,7 +67,7 @@ static struct ranking rank_realms(struct script_vm *vm)
     hmap_for_each (n, &engine->realms) {
         k.owners[k.count++] = &container_of(n, struct realm, node)->memory;
     }
-    js_shards_run_census(&engine->shards, k.owners, k.count, script_vm_growth(vm));
+    js_shards_run_census(&engine->shards, k.owners, k.count, vm_state_growth(vm));
     heap_collector_collected(vm, began_ns);
     k.level = level_of(vm);
     for (size_t i = 0; i < k.count; i++) {
@@ -159,8 +100,8 @@ static void release_largest(struct script_vm *vm, const struct ranking *k)
     const double scale =
         (double)k->level / (double)(k->sum + 1); /* adds the allocator's overhead */
     double left = (double)k->level;
-    g->ceiling_bytes = smaller(script_vm_growth(vm) + (vm->limits.heap_bytes / 2),
-                               script_vm_budget(vm) + vm->retired_bytes + OVERSHOOT_MAX);
+    g->ceiling_bytes = smaller(vm_state_growth(vm) + (vm->limits.heap_bytes / 2),
+                               vm_state_budget(vm) + vm->retired_bytes + OVERSHOOT_MAX);
     timeout_set_from_now(&g->drain, DRAIN_MS);
     for (size_t i = 0; i < k->count; i++) {
         const size_t bytes = k->owners[i]->bytes;
@@ -207,10 +148,10 @@ struct realm *leak_guard_find_cause(struct script_vm *vm)
 static bool saves_single_realm(struct script_vm *vm, bool has_stopped_run)
 {
     const bool is_hopeless =
-        vm->current->realms_created < 2 && (has_stopped_run || js_engine_is_far_above(vm));
+        vm->current->realms_created < 2 && (has_stopped_run || engine_state_is_far_above(vm));
     if (!is_hopeless)
         collect(vm);
-    if (!is_hopeless && level_of(vm) <= script_vm_budget(vm))
+    if (!is_hopeless && level_of(vm) <= vm_state_budget(vm))
         return true;
     struct hmap_node *n = hmap_any(&vm->current->realms);
     if (n != NULL && vm->host.over_heap != NULL)
@@ -238,7 +179,7 @@ static bool relieve(struct script_vm *vm, const struct ranking *k)
 static void end_drain(struct script_vm *vm)
 {
     vm->leaks.is_overdue = true;
-    leak_guard_drained(vm);
+    leak_meter_drained(vm);
 }
 
 bool leak_guard_release(struct script_vm *vm)
@@ -253,7 +194,7 @@ bool leak_guard_release(struct script_vm *vm)
     if (vm->current->realms.count < 2)
         return saves_single_realm(vm, has_stopped_run);
     const struct ranking k = rank_realms(vm);
-    const bool is_over = k.level > script_vm_budget(vm);
+    const bool is_over = k.level > vm_state_budget(vm);
     if (!is_over)
         g->misses = g->repeats = 0;
     const bool is_handled = !is_over || relieve(vm, &k);
@@ -261,10 +202,18 @@ bool leak_guard_release(struct script_vm *vm)
     return is_handled;
 }
 
-/* The event loop runs first, because a census and the next collection may both take long. */
-void leak_guard_drained(struct script_vm *vm)
+/* Removes all programs from a realm. Their runs fail with SCRIPT_HEAP; the caller must report
+ * them. */
+static void abandon(struct realm *r)
 {
-    timeout_set_from_now(&vm->leaks.reap, 1);
+    /* Abandoning a program runs JavaScript, which may end requests and so free other programs. */
+    const struct ilist *programs = &r->engine->programs;
+    while (r->programs > 0) {
+        struct ilist_node *n = programs->head.next;
+        while (container_of(n, struct route_modules, node)->realm != r)
+            n = n->next;
+        route_modules_abandon(container_of(n, struct route_modules, node));
+    }
 }
 
 /* Returns true if a realm was destroyed. */
@@ -276,7 +225,7 @@ static bool destroy_released(struct script_vm *vm)
         struct realm *r = container_of(n, struct realm, retired_node);
         if (!r->is_released || (r->programs > 0 && !g->is_overdue))
             continue;
-        realm_abandon(r);
+        abandon(r);
         realm_destroy(r);
         g->draining--;
     }
@@ -298,7 +247,7 @@ static void on_reap(struct timeout *t)
             level_of(vm) < target_of(vm) - (target_of(vm) / 8))
             g->misses = 0;
         vm->recycle_requested = false; /* it was about the memory that is now free */
-        js_engine_schedule_memory_check(vm);
+        engine_state_schedule_memory_check(vm);
     }
     script_run_report(vm);
 }

@@ -12,7 +12,6 @@
 #include "core/io/timeout.h"
 
 struct realm;
-struct script_run;
 struct script_vm;
 
 struct leak_guard {
@@ -38,24 +37,6 @@ struct leak_guard_watch {
 void leak_guard_init(struct script_vm *vm);
 void leak_guard_finish(struct script_vm *vm);
 
-/* Accounts for a run of JavaScript in that realm. */
-void leak_guard_charge(struct realm *r, uint64_t took_ns);
-
-/* Returns the most that counts for one run in an old instance, so that a single greedy request
- * harms no other one. */
-size_t leak_guard_late_max(const struct script_vm *vm);
-
-/* Accounts for a VM entry of r in an old instance. process_bytes is the size of the process when
- * the entry began. */
-void leak_guard_charge_late(struct script_run *r, size_t process_bytes);
-
-/* Returns true if the realm's requests keep leaking in an old instance. */
-bool leak_guard_still_leaks(const struct realm *r);
-
-/* Returns true if the running code must be terminated, because it keeps adding to a heap that is
- * above its limit. Call it from the watchdog. */
-bool leak_guard_stops_run(struct realm *r, struct leak_guard_watch *w);
-
 /* Collects garbage and, if that is not enough, releases the largest realms; or stops waiting for
  * the requests of those that are being released. Returns false if the JavaScript engine instance
  * must be recycled instead. Call it from the loop. */
@@ -63,8 +44,5 @@ bool leak_guard_release(struct script_vm *vm);
 
 /* Returns the realm of the current instance that holds more than half of the limit, or NULL. */
 struct realm *leak_guard_find_cause(struct script_vm *vm);
-
-/* Reports that a released realm has no programs left. */
-void leak_guard_drained(struct script_vm *vm);
 
 #endif

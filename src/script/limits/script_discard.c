@@ -219,19 +219,3 @@ void script_discard_finish(struct script_vm *vm)
     loop_unschedule(&vm->discard.task);
     timeout_finish(&vm->discard.timer);
 }
-
-void script_discard_damage(struct route_modules *p)
-{
-    /* A terminated start fails, and a scheduled run has a program of its own. */
-    if (p->startup_ms > 0 || p->route[0] == '\0' || p->is_kept || ilist_linked(&p->discard.node))
-        return;
-    p->discard.is_held = true;
-    ilist_push(&p->vm->discard.damaged, &route_modules_ref(p)->discard.node);
-    loop_schedule(p->vm->loop, &p->vm->discard.task);
-}
-
-void script_discard_remove(struct route_modules *p)
-{
-    if (!p->discard.is_held)
-        ilist_remove(&p->discard.node);
-}

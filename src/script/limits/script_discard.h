@@ -34,10 +34,4 @@ struct script_discard_state {
 void script_discard_init(struct script_vm *vm);
 void script_discard_finish(struct script_vm *vm);
 
-/* Reports that a limit terminated code of p. Runs no JavaScript. */
-void script_discard_damage(struct route_modules *p);
-
-/* Reports that p leaves its realm. */
-void script_discard_remove(struct route_modules *p);
-
 #endif

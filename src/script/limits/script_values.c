@@ -14,6 +14,7 @@
 #include "script/runs/script_job.h"
 #include "script/runs/script_pending.h"
 #include "script/vm/script_vm.h"
+#include "script/vm/vm_state.h"
 
 enum {
     /* The largest claim, as a fraction of the heap. Two fill a share. Beside those, one more fits
@@ -266,7 +267,7 @@ static bool stays_crowded(struct script_values_wait *w)
     const size_t live = measure_live(vm);
     if (live == SIZE_MAX)
         return true;
-    if (live + with_margin(vm, w->need) <= script_vm_budget(vm))
+    if (live + with_margin(vm, w->need) <= vm_state_budget(vm))
         return false;
     if (!w->has_counted_wait)
         body_budget_count(vm->values, BODY_BUDGET_WAITING);

@@ -1,6 +1,7 @@
 #include "script/limits/stop_counts.h"
 
 #include "script/modules/route_modules.h"
+#include "script/runs/run_state.h"
 #include "script/runs/script_run.h"
 #include "script/vm/script_vm.h"
 
@@ -8,7 +9,7 @@ enum { OFFENDER_STOPS = 2, OTHERS_PER_STOP = 9 };
 
 static uint64_t key_of(const struct script_run *r)
 {
-    return r->program->site.program ^ script_run_client(r);
+    return r->program->site.program ^ run_state_client(r);
 }
 
 static struct stop_counts_slot *slot_of(struct script_vm *vm, uint64_t key)
@@ -22,7 +23,7 @@ static void trip(const struct script_run *r, uint32_t stops)
     struct script_call_site site = r->program->site;
     site.module = script_module_name(r->module);
     site.function = script_function_name(r->function);
-    site.request = script_run_request_id(r);
+    site.request = run_state_request_id(r);
     if (host->trip_breaker != NULL)
         host->trip_breaker(host->user, &site, r->x->client, stops);
 }

@@ -25,12 +25,15 @@
 #include "script/modules/script_sharing.h"
 #include "script/modules/script_start.h"
 #include "script/modules/script_state_fault.h"
+#include "script/runs/run_state.h"
 #include "script/runs/script_background.h"
 #include "script/runs/script_job.h"
 #include "script/runs/script_run.h"
+#include "script/vm/engine_state.h"
 #include "script/vm/realm.h"
 #include "script/vm/script_vm.h"
 #include "script/vm/vm_entry.h"
+#include "script/vm/vm_state.h"
 
 enum { WRAPPED_MAX = 32 * 1024 * 1024, IMPORTS_MAX = 256 * 1024, ROUTE_TEXT_MAX = 4 * 1024 * 1024 };
 
@@ -574,7 +577,7 @@ enum err_code route_modules_create(struct script_vm *vm, const struct model_rout
         return rc;
     if (!jsc_library_runs_modules(e))
         return ERR_INTERNAL;
-    script_vm_start(vm);
+    vm_state_start(vm);
     struct js_engine *engine = js_engine_current(vm);
     struct realm *realm = realm_get(engine, str_of(route->ns), e);
     if (realm == NULL)
@@ -622,7 +625,7 @@ static void leave_realm(struct route_modules *p)
     heap_owner_drop(&p->root);
     p->object = NULL;
     script_start_give_way(p);
-    script_discard_remove(p);
+    run_state_forget_damage(p);
     for (size_t i = 0; i < p->module_count; i++) {
         script_code_release(p->realm, p->modules[i].code);
         p->modules[i].code = NULL;
@@ -631,7 +634,7 @@ static void leave_realm(struct route_modules *p)
     p->realm = NULL;
     p->site.ns = (struct str){0};
     ilist_remove(&p->node);
-    js_engine_program_removed(engine);
+    engine_state_program_removed(engine);
 }
 
 static void drop(struct route_modules *p)

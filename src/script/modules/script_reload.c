@@ -80,19 +80,6 @@ struct route_modules *script_reload_step(struct route_modules **p, const struct 
     return replace(p);
 }
 
-uint64_t script_reload_take_grant(struct route_modules *p)
-{
-    const uint64_t grant_ns = p->reload.grant_ns;
-    p->reload.grant_ns = 0;
-    return grant_ns;
-}
-
-void script_reload_note_burst(struct route_modules *p, uint64_t extra_ns)
-{
-    if (p->reload.warmup_ns == 0)
-        p->reload.warmup_ns = extra_ns;
-}
-
 struct route_modules *script_reload_newest(struct route_modules *p)
 {
     return p->reload.next != NULL ? p->reload.next : p;

@@ -11,7 +11,7 @@ struct script_reload {
     uint32_t failures;
     uint64_t retry_ns;
     uint64_t warmup_ns;  /* CPU time above the limit in the first run that needed and survived it */
-    uint64_t grant_ns;   /* see script_reload_take_grant() */
+    uint64_t grant_ns;   /* see run_state_take_grant() */
     bool is_replacement; /* it starts in place of another program, which still serves */
 };
 
@@ -23,14 +23,6 @@ bool script_reload_is_needed(const struct route_modules *p);
  * and clears *p, if the owner must create the program as for the first time. */
 struct route_modules *script_reload_step(struct route_modules **p, const struct model_route *route,
                                          const struct model_module *const *modules, size_t count);
-
-/* Returns the CPU time that a run of p may use above its limit even without a burst allowance. A
- * replacement has it once: its first calls are slow again, and their termination would replace it
- * again, without end. */
-uint64_t script_reload_take_grant(struct route_modules *p);
-
-/* Reports a run that used extra_ns above its limit, and was not terminated. */
-void script_reload_note_burst(struct route_modules *p, uint64_t extra_ns);
 
 /* Returns the replacement of p if one is starting, else p. */
 struct route_modules *script_reload_newest(struct route_modules *p);

@@ -12,6 +12,7 @@
 #include "script/runs/script_wait_until.h"
 #include "script/vm/realm.h"
 #include "script/vm/script_vm.h"
+#include "script/vm/vm_state.h"
 
 enum { DRAIN_MS = 2000, DRAIN_POLL_MS = 20, TEXT_MAX = 512 };
 
@@ -54,7 +55,7 @@ struct script_run *script_background_create(struct route_modules *p, struct scri
 {
     struct script_vm *vm = p->vm;
     struct script_run *r = mem_alloc(sizeof(*r));
-    r->handle = script_vm_add(vm, r);
+    r->handle = vm_state_add(vm, r);
     if (r->handle < 0) {
         free(r);
         return NULL;
@@ -101,7 +102,7 @@ static void destroy(struct background *b)
         p->kind->drop(p);
     }
     script_values_release(r);
-    script_vm_remove(r->vm, r->handle);
+    vm_state_remove(r->vm, r->handle);
     r->program->realm->needs_sweep = true;
     ilist_remove(&b->node);
     free(b);

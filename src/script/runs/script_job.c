@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "core/base/now.h"
 #include "core/base/time_units.h"
+#include "script/limits/leak_meter.h"
 #include "script/limits/stop_counts.h"
 #include "script/runs/script_pending.h"
 #include "script/runs/script_wait_until.h"
@@ -93,7 +94,7 @@ static void run_call(struct script_queue_item *item, uint64_t waited_ns)
     const uint64_t limit_ns =
         r->vm->limits.queue_ms * NS_PER_MS / (stop_counts_is_offender(r) ? OFFENDER_DIVISOR : 1);
     const bool is_late = limit_ns > 0 && waited_ns > limit_ns;
-    if ((is_late || leak_guard_still_leaks(r->program->realm)) && may_shed(r)) {
+    if ((is_late || leak_meter_still_leaks(r->program->realm)) && may_shed(r)) {
         script_run_shed(r);
         return;
     }

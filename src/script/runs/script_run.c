@@ -10,14 +10,15 @@
 #include <string.h>
 
 #include "core/base/body_budget.h"
-#include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "core/base/now.h"
 #include "http/client/http_client.h"
 #include "script/jsc/jsvalue.h"
+#include "script/limits/leak_meter.h"
 #include "script/limits/script_values.h"
 #include "script/limits/stop_counts.h"
 #include "script/modules/route_modules.h"
+#include "script/runs/run_state.h"
 #include "script/runs/script_background.h"
 #include "script/runs/script_finish.h"
 #include "script/runs/script_handover.h"
@@ -26,29 +27,13 @@
 #include "script/runs/script_wait_until.h"
 #include "script/script_quotas.h"
 #include "script/vm/vm_entry.h"
+#include "script/vm/vm_state.h"
 
 enum { LIMIT_TEXT_MAX = 320, SPARE_MAX = MEM_RECYCLE ? 256 : 0 };
 
 JSContextRef script_run_context(const struct script_run *r)
 {
     return r->program->realm->ctx;
-}
-
-struct str script_run_request_id(const struct script_run *r)
-{
-    return r->x != NULL ? r->x->id : str_of(r->request_id);
-}
-
-struct str script_run_trace_id(const struct script_run *r)
-{
-    return r->x != NULL ? r->x->trace : str_of(r->trace_id);
-}
-
-uint64_t script_run_client(const struct script_run *r)
-{
-    if (r->x == NULL)
-        return r->client;
-    return r->x->client.len > 0 ? hash_bytes(0, r->x->client) : 0;
 }
 
 struct script_routes *script_run_routes(struct script_run *r)
@@ -337,7 +322,7 @@ struct script_run *script_run_create(struct route_modules *p, struct script_exch
     r->program = route_modules_ref(p);
     r->x = x;
     r->quotas = script_quotas_ref(x->quotas);
-    x->handle = r->handle = script_vm_add(p->vm, r);
+    x->handle = r->handle = vm_state_add(p->vm, r);
     r->limit = SCRIPT_LIMIT_COUNT;
     r->module = &p->modules[0];
     if (p->realm != NULL)
@@ -407,9 +392,9 @@ static void end_entry(struct vm_entry *e, struct script_run *r)
     const enum script_status stopped = vm_entry_end(e);
     if (e->run != NULL)
         script_timing_pause(e->run);
-    realm_charge(e->realm, e->began_ns, e->run != NULL ? r->vm->last_exit_ns : now_mono_ns());
+    leak_meter_charge(e->realm, e->began_ns, e->run != NULL ? r->vm->last_exit_ns : now_mono_ns());
     if (e->process_bytes > 0)
-        leak_guard_charge_late(r, e->process_bytes);
+        leak_meter_charge_late(r, e->process_bytes);
     if (stopped == SCRIPT_OK)
         return;
     if (e->blamed != NULL)
@@ -417,7 +402,7 @@ static void end_entry(struct vm_entry *e, struct script_run *r)
     if (e->blamed != NULL && e->blamed != r)
         stop(e->blamed, stopped);
     if (e->blamed != r && (r->is_background ? e->blamed != NULL : may_continue(r)))
-        script_discard_damage(r->program);
+        run_state_damage(r->program);
     else if (e->blamed == r || !r->ended || r->status != SCRIPT_OK)
         stop(r, stopped);
 }
@@ -484,7 +469,7 @@ void script_run_enter(struct script_run *r, struct str error_text)
     const JSValueRef argv[] = {
         r->program->object,
         JSValueMakeNumber(ctx, r->handle),
-        jsvalue_uint(ctx, script_vm_slot(r->handle)),
+        jsvalue_uint(ctx, vm_state_slot(r->handle)),
         jsvalue_uint(ctx, r->call),
         jsvalue_uint(ctx, f),
         f == SCRIPT_ERROR_HANDLER || f > SCRIPT_TOP_LEVEL ? jsvalue_text(ctx, error_text)
@@ -641,7 +626,7 @@ void script_run_destroy(struct script_run *r)
     if (r->owns_sockets)
         r->vm->bindings->socket_end(r);
     /* Remove the handle before notifying JavaScript, so that it cannot start new operations. */
-    script_vm_remove(r->vm, r->handle);
+    vm_state_remove(r->vm, r->handle);
     if (is_awaited)
         notify(r, REALM_REQUEST_ENDED);
     timeout_finish(&r->body_stream.idle);
@@ -749,7 +734,7 @@ void script_run_detach(struct script_run *r)
         script_run_destroy(r);
         return;
     }
-    r->client = script_run_client(r);
+    r->client = run_state_client(r);
     r->request_id = mem_dup(r->x->id.p, r->x->id.len);
     r->trace_id = mem_dup(r->x->trace.p, r->x->trace.len);
     if (r->x->traceparent.len > 0)

@@ -73,7 +73,7 @@ struct script_run {
     char *host; /* the same for both hosts, if there is a caller, even a hidden one */
     char *client_host;
     bool hides_caller; /* of its continuation */
-    uint64_t client;   /* the same for script_run_client() */
+    uint64_t client;   /* the same for run_state_client() */
     int unsettled;     /* unsettled promises of ctx.waitUntil() and of a cancelled call */
     bool is_cancelled; /* set by script_run_cancel() */
     bool is_dropped;   /* destroy it even if promises are unsettled */
@@ -176,13 +176,6 @@ bool script_run_is_repeatable(const struct script_run *r);
 
 /* Ends the call with SCRIPT_STRANDED. The caller must report it. */
 void script_run_strand(struct script_run *r);
-
-/* Return the request ID and the trace ID. */
-struct str script_run_request_id(const struct script_run *r);
-struct str script_run_trace_id(const struct script_run *r);
-
-/* Returns a hash that identifies the client of the request; 0: there is none. */
-uint64_t script_run_client(const struct script_run *r);
 
 /* Returns the transport of ctx.fetchRoute(), creating it on first use, or NULL. */
 struct script_routes *script_run_routes(struct script_run *r);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "script/modules/route_modules.h"
+#include "script/runs/run_state.h"
 #include "script/runs/script_background.h"
 #include "script/vm/realm.h"
 #include "script/vm/script_vm.h"
@@ -90,8 +91,8 @@ void script_wait_until_log(const struct script_run *r, const char *text)
     struct script_call_site from = r->program->site;
     from.module = script_module_name(r->module);
     from.function = script_function_name(r->function);
-    from.request = script_run_request_id(r);
-    from.trace = script_run_trace_id(r);
+    from.request = run_state_request_id(r);
+    from.trace = run_state_trace_id(r);
     const struct script_line line = {.level = LOG_WARN, .text = str_of(text)};
     /* Clients can cause these lines at will. */
     if (r->is_cancelled && !script_module_may_log(r->module, loop_now_ms(vm->loop)))

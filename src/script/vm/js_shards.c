@@ -5,9 +5,8 @@
 #include "script/jsc/heap_memory.h"
 #include "script/jsc/jsc_private.h"
 #include "script/jsc/process_memory.h"
-#include "script/vm/js_engine.h"
+#include "script/vm/engine_state.h"
 #include "script/vm/script_vm.h"
-#include "script/vm/vm_entry.h"
 
 /* Each busy context adds 0.2 to 0.4 ms to the pause. */
 enum { SHARD_REALMS = 100 };
@@ -33,7 +32,7 @@ static struct js_shard *add(struct js_shards *s, struct script_vm *vm)
     heap_handle_init(&shard->heap, shard->group);
     heap_census_init(&shard->heap);
     warn_of_fallbacks(shard);
-    vm_entry_arm(shard);
+    vm->arm_shard(shard);
     return shard;
 }
 
@@ -151,7 +150,7 @@ void js_shards_run_census(struct js_shards *s, struct heap_owner **owners, size_
     for (size_t i = 0; i < s->count; i++) {
         const size_t n = select_owners(&s->v[i], owners + done, count - done);
         const double share = n > 0 ? weight_of(owners + done, n) / weights : 0;
-        js_engine_lock(&s->v[i]);
+        engine_state_lock(&s->v[i]);
         if (n > 0)
             heap_census_run(&s->v[i].heap, owners + done, n, (size_t)((double)total * share));
         else

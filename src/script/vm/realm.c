@@ -9,9 +9,11 @@
 #include "script/jsc/jsc_private.h"
 #include "script/jsc/jsvalue.h"
 #include "script/jsc/mmap.h"
-#include "script/modules/route_modules.h"
+#include "script/limits/leak_meter.h"
+#include "script/vm/engine_state.h"
 #include "script/vm/script_vm.h"
 #include "script/vm/vm_entry.h"
+#include "script/vm/vm_state.h"
 
 /* The scripts of tools/lazy-bundle.mjs, then an empty one. cmake/javascript.cmake embeds them. */
 extern const char js_runtime[];
@@ -83,7 +85,7 @@ static bool load_runtime(struct realm *r)
                  r->vm->bindings->create_host_object(r->ctx));
     JSValueRef exception = NULL;
     (void)realm_evaluate_library(r, 0, &exception);
-    js_engine_drain_microtasks(r->shard);
+    engine_state_drain_microtasks(r->shard);
     if (exception != NULL) {
         size_t len = 0;
         char *text = jsvalue_copy(r->ctx, exception, &len);
@@ -111,7 +113,7 @@ static struct realm *create(struct js_engine *engine, struct str ns)
     r->last_use = ++r->vm->uses;
     hmap_add(&engine->realms, &r->node, str_of(r->ns));
     heap_collector_add_realm(r->vm);
-    mmap_set_allowance(script_vm_budget(r->vm) - r->vm->limits.heap_bytes);
+    mmap_set_allowance(vm_state_budget(r->vm) - r->vm->limits.heap_bytes);
     loop_schedule(r->vm->loop, &r->vm->eviction);
     return r;
 }
@@ -137,7 +139,7 @@ static void schedule_destroy_if_unused(struct realm *r)
     if (r->programs > 0 || !ilist_linked(&r->retired_node))
         return;
     if (r->is_released)
-        leak_guard_drained(r->vm);
+        leak_meter_drained(r->vm);
     else
         loop_schedule(r->vm->loop, &r->vm->eviction);
 }
@@ -152,29 +154,10 @@ void realm_retire(struct realm *r)
     schedule_destroy_if_unused(r);
 }
 
-void realm_abandon(struct realm *r)
-{
-    /* Abandoning a program runs JavaScript, which may end requests and so free other programs. */
-    const struct ilist *programs = &r->engine->programs;
-    while (r->programs > 0) {
-        struct ilist_node *n = programs->head.next;
-        while (container_of(n, struct route_modules, node)->realm != r)
-            n = n->next;
-        route_modules_abandon(container_of(n, struct route_modules, node));
-    }
-}
-
 void realm_program_removed(struct realm *r)
 {
     r->programs--;
     schedule_destroy_if_unused(r);
-}
-
-void realm_charge(struct realm *r, uint64_t began_ns, uint64_t ended_ns)
-{
-    script_queue_charge(&r->vm->queue, &r->share, began_ns, ended_ns);
-    leak_guard_charge(r, ended_ns - began_ns);
-    js_engine_charge(r->vm, ended_ns - began_ns);
 }
 
 void realm_destroy(struct realm *r)
@@ -224,7 +207,7 @@ char *realm_format_error(struct realm *r, JSValueRef thrown, size_t *ret_len)
     static const char unknown[] = "an error that cannot be shown";
     JSValueRef text =
         JSObjectCallAsFunction(r->ctx, r->functions[REALM_DESCRIBE], NULL, 1, &thrown, NULL);
-    js_engine_drain_microtasks(r->shard);
+    engine_state_drain_microtasks(r->shard);
     char *copy = text != NULL ? jsvalue_copy(r->ctx, text, ret_len) : NULL;
     if (copy != NULL)
         return copy;

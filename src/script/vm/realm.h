@@ -60,7 +60,7 @@ struct realm {
     bool is_busy;      /* scratch value of realm_eviction.c */
     struct heap_owner memory;
     bool is_released;  /* the leak guard retired it, and destroys it */
-    size_t late_bytes; /* what its runs added after a recycle; see leak_guard_charge_late() */
+    size_t late_bytes; /* what its runs added after a recycle; see leak_meter_charge_late() */
 };
 
 /* Returns the realm of a namespace, and creates it if necessary. Returns NULL and fills e on
@@ -75,10 +75,6 @@ bool realm_install(struct realm *r, JSObjectRef functions) __attribute__((warn_u
  * Requests that use them continue. The realm is destroyed after its last program. */
 void realm_retire(struct realm *r);
 
-/* Removes all programs from a realm. Their runs fail with SCRIPT_HEAP; the caller must report
- * them. */
-void realm_abandon(struct realm *r);
-
 /* Evaluates a script of the runtime library, below JS_SHARDS_LIBRARY_PARTS. Call it in a VM entry. */
 JSValueRef realm_evaluate_library(const struct realm *r, size_t part, JSValueRef *exception);
 
@@ -87,9 +83,6 @@ void realm_disable_eval(const struct realm *r);
 
 /* Reports that a program left the realm. */
 void realm_program_removed(struct realm *r);
-
-/* Accounts for a run of JavaScript, for the fair queue and the leak guard. */
-void realm_charge(struct realm *r, uint64_t began_ns, uint64_t ended_ns);
 
 /* Destroys a realm, which must have no programs. */
 void realm_destroy(struct realm *r);

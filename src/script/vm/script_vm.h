@@ -85,17 +85,19 @@ struct script_vm {
 
     struct vm_entry *entry; /* the current VM entry; NULL: no JavaScript is running */
     uint64_t last_exit_ns;  /* when a run last left JavaScript or hit the wall limit */
+    void (*arm_shard)(struct js_shard *shard); /* vm_entry_arm(), which is a layer above */
+    bool is_inspected; /* then only the inspector may run the GLib context */
     struct outbox *outbox;
     bool has_started;
     size_t base_bytes;    /* heap_memory_bytes() at the start */
-    size_t heap_bytes;    /* script_vm_growth() at the last housekeeping */
+    size_t heap_bytes;    /* vm_state_growth() at the last housekeeping */
     size_t process_bytes; /* the size of the process then */
     bool wants_restart;
     bool used; /* JavaScript ran since the last housekeeping */
     struct timeout housekeeping;
 
-    /* Owned by js_engine.c. */
-    struct loop_task unlock_task;  /* releases the lock that js_engine_lock() took */
+    /* Owned by engine_state.c and js_recycle.c. */
+    struct loop_task unlock_task;  /* releases the lock that engine_state_lock() took */
     bool recycle_requested;        /* a recycle is scheduled */
     bool end_old;                  /* destroy the old instance even if it has programs */
     struct loop_task recycle_task; /* does both, and destroys an empty old instance */
@@ -122,34 +124,7 @@ static inline void script_vm_drain_outbox(struct script_vm *vm)
         vm->bindings->drain_outbox(vm);
 }
 
-/* Prepares the process for JavaScript and starts housekeeping. Only the first call has an
- * effect. */
-void script_vm_start(struct script_vm *vm);
-
-/* Returns the run of a handle, or NULL if it has ended. JavaScript finds only the runs of its own
- * namespace, because a module can guess handles. */
-struct script_run *script_vm_find(const struct script_vm *vm, double handle);
-
-/* Assigns r a slot and returns its handle, or a negative number if no slot is free. */
-double script_vm_add(struct script_vm *vm, struct script_run *r);
-void script_vm_remove(struct script_vm *vm, double handle);
-
-/* Returns the slot of a handle: a small number that is unique among live runs. */
-uint32_t script_vm_slot(double handle);
-
 /* Up to this growth of the process, a full collection takes only milliseconds. */
 enum { SCRIPT_VM_LARGE_HEAP = 128 * 1024 * 1024 };
-
-/* Returns the growth of JavaScript's resident memory since script_vm_start(), in bytes. */
-size_t script_vm_growth(const struct script_vm *vm);
-
-/* Like script_vm_growth() > bytes, but usually faster. */
-bool script_vm_has_grown_by(const struct script_vm *vm, size_t bytes);
-
-/* Returns the allowed growth: the heap limit, plus an allowance for each realm. */
-size_t script_vm_budget(const struct script_vm *vm);
-
-/* Returns true if the growth exceeds the budget. */
-bool script_vm_exceeds_heap(const struct script_vm *vm);
 
 #endif

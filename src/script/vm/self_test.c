@@ -223,7 +223,7 @@ bool self_test_run(bool is_full, struct err *e)
     /* A later version may compile lookbehinds too, and that must not block an upgrade. */
     if (mode == QUICK)
         (void)setenv("JSC_useRegExpJIT", "0", 1);
-    script_vm_prepare_process();
+    vm_state_prepare_process();
     JSContextGroupRef group = JSContextGroupCreate();
     struct probe t = {.ctx = JSGlobalContextCreateInGroup(group, NULL)};
     heap_handle_init(&t.heap, group);

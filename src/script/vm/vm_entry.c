@@ -18,9 +18,13 @@
 #include "script/jsc/mmap.h"
 #include "script/jsc/native_function.h"
 #include "script/jsc/process_memory.h"
+#include "script/limits/leak_meter.h"
 #include "script/limits/regexp_watch.h"
 #include "script/modules/route_modules.h"
+#include "script/runs/run_state.h"
 #include "script/runs/script_run.h"
+#include "script/vm/engine_state.h"
+#include "script/vm/vm_state.h"
 
 /* Slices are long, because at the end of each one JavaScriptCore discards the compiled form of the
  * running code. */
@@ -61,7 +65,7 @@ static uint64_t remaining_ns(const struct vm_entry *e)
 
 static struct cpu_burst_user burst_user(const struct vm_entry *e)
 {
-    const uint64_t client = e->blamed != NULL ? script_run_client(e->blamed) : 0;
+    const uint64_t client = e->blamed != NULL ? run_state_client(e->blamed) : 0;
     return (struct cpu_burst_user){str_of(e->realm->ns), e->site.program, client};
 }
 
@@ -70,7 +74,7 @@ static uint64_t burst_ns(const struct vm_entry *e)
 {
     const struct cpu_burst_user user = burst_user(e);
     const uint64_t left = cpu_burst_available_ns(&e->vm->burst, &user, now_mono_ns() / NS_PER_MS);
-    const uint64_t grant = e->program != NULL ? script_reload_take_grant(e->program) : 0;
+    const uint64_t grant = e->program != NULL ? run_state_take_grant(e->program) : 0;
     const uint64_t available = left > grant ? left : grant;
     const uint64_t ceiling = e->vm->limits.cpu_ceiling_ms * NS_PER_MS;
     if (ceiling == 0)
@@ -86,7 +90,7 @@ static uint64_t burst_ns(const struct vm_entry *e)
  * still gets a part of its limit after it has exhausted it. */
 static uint64_t grace_ns(const struct vm_entry *e)
 {
-    if (e->realm->engine->realms.count < 2 || script_vm_growth(e->vm) < SCRIPT_VM_LARGE_HEAP)
+    if (e->realm->engine->realms.count < 2 || vm_state_growth(e->vm) < SCRIPT_VM_LARGE_HEAP)
         return 0;
     const uint64_t limit = e->cpu_ms * NS_PER_MS;
     const uint64_t used = clock_gettime_thread_ns() - e->started_ns;
@@ -134,7 +138,7 @@ static void settle_extension(struct vm_entry *e)
     e->started_ns = now - limit;
     e->vm->queue.has_overrun = true;
     if (e->stopped == SCRIPT_OK && e->program != NULL)
-        script_reload_note_burst(e->program, used - limit);
+        run_state_note_burst(e->program, used - limit);
     if (e->may_burst)
         debit_burst(e, used - limit);
 }
@@ -191,8 +195,8 @@ static bool on_slice(JSContextRef ctx, void *user)
     const uint64_t left = remaining_extended_ns(e);
     if (e->stopped == SCRIPT_OK && left == 0)
         e->stopped = SCRIPT_CPU;
-    else if (e->stopped == SCRIPT_OK && script_vm_exceeds_heap(vm) &&
-             leak_guard_stops_run(e->realm, &e->heap_watch))
+    else if (e->stopped == SCRIPT_OK && vm_state_exceeds_heap(vm) &&
+             leak_meter_stops_run(e->realm, &e->heap_watch))
         e->stopped = SCRIPT_HEAP;
     if (e->stopped != SCRIPT_OK) {
         set_slice(shard, LAST_SLICE_US); /* remaining microtasks get little time */
@@ -274,9 +278,9 @@ static void begin(struct vm_entry *e, struct realm *realm, struct route_modules 
     vm->entry = e;
     vm->used = true;
     heap_ledger_select(realm->memory.account);
-    js_engine_lock(realm->shard);
+    engine_state_lock(realm->shard);
     if (!timeout_is_set(&vm->memory_check))
-        js_engine_schedule_memory_check(vm);
+        engine_state_schedule_memory_check(vm);
     current = vm;
     if (realm->shard->slice_us != default_slice(e->cpu_ms))
         set_slice(realm->shard, default_slice(e->cpu_ms));
@@ -301,8 +305,8 @@ void vm_entry_begin_run(struct vm_entry *e, struct script_run *r)
 {
     begin(e, r->program->realm, r->program, r->module, script_function_name(r->function));
     start_clocks(e, r->meter.resumed_ns);
-    e->site.request = script_run_request_id(r);
-    e->site.trace = script_run_trace_id(r);
+    e->site.request = run_state_request_id(r);
+    e->site.trace = run_state_trace_id(r);
     e->run = r;
     e->blamed = r;
     e->is_for_request = true;
@@ -347,8 +351,8 @@ void vm_entry_switch(struct vm_entry *e, struct script_run *r)
     e->program = r->program;
     e->site = r->program->site;
     e->site.function = script_function_name(r->function);
-    e->site.request = script_run_request_id(r);
-    e->site.trace = script_run_trace_id(r);
+    e->site.request = run_state_request_id(r);
+    e->site.trace = run_state_trace_id(r);
     set_module(e, r->module);
     report_running(e);
 }
@@ -396,7 +400,7 @@ JSValueRef vm_entry_call(struct vm_entry *e, enum realm_function f, size_t argc,
     e->exception = NULL;
     const JSValueRef result = JSObjectCallAsFunction(e->realm->ctx, e->realm->functions[f], NULL,
                                                      argc, argv, &e->exception);
-    js_engine_drain_microtasks(e->realm->shard);
+    engine_state_drain_microtasks(e->realm->shard);
     return result;
 }
 
@@ -414,7 +418,7 @@ static void recover(struct realm *r)
     for (int i = 0; i < RECOVER_TRIES; i++) {
         JSValueRef exception = NULL;
         (void)JSObjectCallAsFunction(r->ctx, function, NULL, 0, NULL, &exception);
-        js_engine_drain_microtasks(r->shard);
+        engine_state_drain_microtasks(r->shard);
         if (exception == NULL)
             return;
     }
@@ -436,7 +440,7 @@ static void collect_after_failure(const struct vm_entry *e)
     const bool failed = e->stopped == SCRIPT_CPU || e->failed || e->exception != NULL;
     if (mmap_drop_ballast_if_denied())
         js_engine_collect(e->realm->engine);
-    if (failed && e->realm->engine == vm->current && script_vm_exceeds_heap(vm))
+    if (failed && e->realm->engine == vm->current && vm_state_exceeds_heap(vm))
         js_engine_reclaim_memory(vm);
 }
 
@@ -468,11 +472,11 @@ enum script_status vm_entry_end(struct vm_entry *e)
     if (e->stopped != SCRIPT_OK)
         recover(e->realm);
     if (e->stopped != SCRIPT_OK && e->program != NULL)
-        script_discard_damage(e->program);
+        run_state_damage(e->program);
     if (!e->is_for_request)
-        realm_charge(e->realm, e->began_ns, now_mono_ns());
+        leak_meter_charge(e->realm, e->began_ns, now_mono_ns());
     collect_after_failure(e);
     if (e->stopped == SCRIPT_HEAP && e->realm->engine == vm->current)
-        js_engine_schedule_recycle(vm);
+        engine_state_schedule_recycle(vm);
     return e->stopped;
 }

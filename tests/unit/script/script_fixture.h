@@ -40,7 +40,7 @@ static struct sigaction fixture_actions[ARRAY_LEN(FIXTURE_SIGNALS)];
 
 static void fixture_save_signals(void)
 {
-    script_vm_prepare_process();
+    vm_state_prepare_process();
     JSGlobalContextRef ctx = JSGlobalContextCreate(NULL);
     JSGlobalContextRelease(ctx);
     for (size_t i = 0; i < ARRAY_LEN(FIXTURE_SIGNALS); i++)

@@ -16,7 +16,7 @@ struct world {
 static int set_up(void **state)
 {
     struct world *w = calloc(1, sizeof(*w));
-    script_vm_prepare_process();
+    vm_state_prepare_process();
     w->group = JSContextGroupCreate();
     heap_handle_init(&w->heap, w->group);
     heap_census_init(&w->heap);

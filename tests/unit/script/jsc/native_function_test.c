@@ -4,7 +4,7 @@
 
 static int set_up(void **state)
 {
-    script_vm_prepare_process();
+    vm_state_prepare_process();
     *state = JSGlobalContextCreate(NULL);
     return 0;
 }

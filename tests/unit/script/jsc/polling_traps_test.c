@@ -29,7 +29,7 @@ static bool on_slice(JSContextRef ctx, void *user)
 static void a_late_watchdog_thread_does_not_abort_the_process(void **state)
 {
     (void)state;
-    script_vm_prepare_process();
+    vm_state_prepare_process();
     JSGlobalContextRef ctx = JSGlobalContextCreate(NULL);
     JSStringRef source = JSStringCreateWithUTF8CString("for (;;) {}");
     int slices = 0;
