@@ -16,7 +16,7 @@ struct reading {
 
 static json_t *read_auth(const struct reading *x, json_t *auth)
 {
-    return site_users_expand(x->d->out, auth, x->name, x->d->ns, x->s->place);
+    return site_users_expand(x->d, auth, x->name, x->s->place);
 }
 
 static void check_no_secret(const struct reading *x)

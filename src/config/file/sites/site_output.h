@@ -16,6 +16,7 @@ struct site_output {
     json_t *modules;     /* "NAMESPACE/NAME" -> its index in the document */
     json_t *elements;    /* key of "proxy" -> the set of the elements that document has for it */
     json_t *catch_alls;  /* namespace -> the host of a site in it that has a route for all paths */
+    json_t *credentials; /* a site and the documents of an auth -> their first collection */
     json_t *plain_hosts; /* namespace -> the set of its HTTPS hosts that are not redirected */
 };
 

@@ -1,6 +1,7 @@
 #include "config/file/sites/site_users.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 
 #include "config/file/file_text.h"
@@ -20,7 +21,7 @@ struct users {
     struct site_output *out;
     const struct site_block_setting *ns;
     char collection[SITE_ADDRESS_NAME_SIZE];
-    json_t *ids;       /* the set of its documents */
+    json_t *ids;       /* the data of its documents, by ID */
     const char *place; /* of the key that is being read */
 };
 
@@ -35,7 +36,7 @@ static bool add_document(struct users *u, const char *id, json_t *data)
         return false;
     }
     json_t *fields = site_output_add(u->out, "documents", id, u->ns, u->place).fields;
-    json_put_bool(u->ids, id, true);
+    json_put_shared(u->ids, id, data);
     (void)json_object_del(fields, "name");
     json_put(fields, "id", json_string(id));
     json_put_str(fields, "collection", str_of(u->collection));
@@ -200,9 +201,24 @@ static void read_source(struct users *u, const struct source *s, json_t *policy,
     json_decref(at);
 }
 
-json_t *site_users_expand(struct site_output *out, json_t *auth, const char *name,
-                          const struct site_block_setting *ns, const char *place)
+/* Guards are compared by the names of their collections. So equal credentials of a site all use the
+ * first one. Returns its name, which is borrowed. */
+static json_t *first_equal(const struct users *u, const char *site, json_t *name)
 {
+    json_auto_t *all = json_pack("[s, O?, O]", site, u->ns != NULL ? u->ns->value : NULL, u->ids);
+    char *key = json_dumps(all, JSON_COMPACT | JSON_SORT_KEYS);
+    json_t *first = key != NULL ? json_object_get(u->out->credentials, key) : NULL;
+    if (key != NULL && first == NULL)
+        json_put_shared(u->out->credentials, key, name);
+    free(key);
+    return first != NULL ? first : name;
+}
+
+json_t *site_users_expand(const struct site_direct_reader *d, json_t *auth, const char *name,
+                          const char *place)
+{
+    struct site_output *out = d->out;
+    const struct site_block_setting *ns = d->ns;
     if (!has_source(auth))
         return json_incref(auth);
     char full[sizeof(SITE_CREDENTIALS_PREFIX) + MODEL_NAME_MAX];
@@ -216,7 +232,8 @@ json_t *site_users_expand(struct site_output *out, json_t *auth, const char *nam
     site_output_set(&e, "visibility", json_string("private"), place);
     if (json_object_size(u.ids) == 0)
         site_output_set(&e, "tags", json_pack("[s]", SITE_CREDENTIALS_EMPTY), place);
-    json_put_shared(policy, "credentials", json_object_get(e.fields, "name"));
+    json_put_shared(policy, "credentials",
+                    first_equal(&u, d->site, json_object_get(e.fields, "name")));
     json_decref(u.ids);
     return policy;
 }

@@ -361,7 +361,7 @@ struct sites sites_expand(json_t *file, const char *dir, sites_substitute_fn sub
         .out = {file, dir, r, .document = json_object(), .origins = json_object(),
                 .notes = json_object(), .late_tags = json_array(), .modules = json_object(),
                 .named = json_object(), .elements = json_object(), .catch_alls = json_object(),
-                .plain_hosts = json_object()},
+                .credentials = json_object(), .plain_hosts = json_object()},
         .claims = json_object(),
         .addresses = json_array(),
         .listeners = {&x.out, json_object()},
@@ -382,6 +382,7 @@ struct sites sites_expand(json_t *file, const char *dir, sites_substitute_fn sub
     json_decref(x.out.named);
     json_decref(x.out.elements);
     json_decref(x.out.catch_alls);
+    json_decref(x.out.credentials);
     json_decref(x.out.plain_hosts);
     json_decref(x.claims);
     json_decref(x.listeners.ports);
