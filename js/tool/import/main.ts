@@ -22,7 +22,7 @@ export interface Input {
 }
 
 export type Result =
-    { needs: string[]; yaml?: string[] } | { error: string } | { output: string; report: string[]; failures: number };
+    { needs: string[]; yaml?: string[] } | { error: string } | { output: string; report: string[]; failures: number; trial?: string };
 
 const MANUAL = 'Before you switch, read "General differences" in the manual: docs/guides/migration/from-nginx.md';
 
@@ -62,7 +62,8 @@ export class Import {
         if (this.#sources.needs.size > 0) return { needs: [...this.#sources.needs] };
         const gateway = main ? readNginx(main, this.#sources.folder, report) : readCaddy(path, text, caddyfile, report);
         reportPhp(format, gateway.sites, report);
-        return result(writeGateway(gateway, path, report), MANUAL);
+        const { output, trial } = writeGateway(gateway, path, report);
+        return { ...result(output, MANUAL), trial };
     }
 }
 

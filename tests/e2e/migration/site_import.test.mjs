@@ -221,6 +221,23 @@ test('a caching header that the source also sends with errors gets a note', () =
     assert.equal(notedIn(caddy('no-cache')), undefined);
 });
 
+test('the server checks the output, without the files and variables that it names', async (t) => {
+    const strip = { handler: 'rewrite', strip_path_prefix: '/api' };
+    const dir = folderWith(t, {
+        local: `server { listen 192.0.2.1:443 ssl; server_name a.localhost; ssl_certificate /gone/a.crt; ssl_certificate_key /gone/a.key; root /gone/www;
+            location /a/ { auth_basic on; auth_basic_user_file /gone/users; proxy_set_header X-Api-Key tangerine1; ${PROXY} } }`,
+        stripped: caddyJson({ listen: [':80'], routes: [{ match: [{ path: ['/api*'] }], handle: [strip, CADDY_PROXY] }] }),
+        taken: `server { listen 9080; location / { ${PROXY} } }`,
+    });
+    for (const args of [['nginx', 'local'], ['caddy', 'stripped']]) {
+        const { status, stderr } = await dgate(dir, ['import', ...args]);
+        assert.equal(status, 0, stderr);
+    }
+    const { status, stdout, stderr } = await dgate(dir, ['import', 'nginx', 'taken']);
+    assert.deepEqual([status, Object.keys(sitesOf(stdout))], [1, [':9080']]);
+    assert.match(stderr, /9080.*\ndgate: the server rejects the output/);
+});
+
 test('5,000 servers', async (t) => {
     const servers = Array.from({ length: 5000 }, (_, i) => `server { server_name s${i}.example.com; location / { ${PROXY} } }\n`);
     const { status, stdout } = await dgate(folderWith(t, { many: servers.join('') }), ['import', 'nginx', 'many'], { maxBuffer: 2 ** 24 });

@@ -25,6 +25,7 @@ export class Credentials {
     readonly #names = new Map<string, string>();
     readonly #counts = new Map<string, number>();
     readonly #stored = new Set<string>();
+    readonly #variables = new Set<string>();
 
     constructor(readonly report: Report) {}
 
@@ -48,7 +49,13 @@ export class Credentials {
         if (value.includes(MARK)) return value;
         const name = this.#nameOf(label, value);
         this.report.note(at, `${what} is not copied: set the environment variable ${name} to it`);
+        this.#variables.add(name);
         return environment(name);
+    }
+
+    /** Whether variable() has made this name. */
+    isVariable(name: string): boolean {
+        return this.#variables.has(name);
     }
 
     /** Returns the name of a secret with the value. */

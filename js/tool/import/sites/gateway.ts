@@ -6,6 +6,7 @@ import { addressText, type PlacedSite, placeSites } from "./addresses";
 import { reportCertbot } from "./certbot";
 import { Credentials } from "./credentials";
 import { shortened, siteBody } from "./site";
+import { trialOf } from "./trial";
 import { comment, listed, present, valueCount, writeYaml } from "./yaml";
 
 const KEY_LENGTH_MAX = 200;
@@ -44,12 +45,11 @@ function keysOf(sites: PlacedSite[]): PlacedSite[][] {
     });
 }
 
-export function gatewayDocument(gateway: Gateway, source: string, report: Report): Fields {
+export function gatewayDocument(gateway: Gateway, source: string, report: Report, credentials = new Credentials(report)): Fields {
     const placed = gateway.sites.length > 0 ? placeSites(gateway, report) : undefined;
     if (!placed?.sites.length)
         throw new InputError(`${source}: no HTTP server to import. ${report.failures > 0 ? report.lines().at(-1) : ""}`.trim());
     reportCertbot(placed.sites, report);
-    const credentials = new Credentials(report);
     const output = { report, credentials };
     const sites: Fields = Object.create(null);
     let routeCount = 0;
@@ -80,9 +80,13 @@ export function gatewayDocument(gateway: Gateway, source: string, report: Report
     return document;
 }
 
-export function writeGateway(gateway: Gateway, source: string, report: Report): string {
-    const yaml = writeYaml(gatewayDocument(gateway, source, report));
+/** Only an import without losses has a trial. */
+export function writeGateway(gateway: Gateway, source: string, report: Report): { output: string; trial?: string } {
+    const credentials = new Credentials(report);
+    const document = gatewayDocument(gateway, source, report, credentials);
+    const yaml = writeYaml(document);
     const inPlace = new Set(yaml.match(/(?<= # CLOSED: ).*/g));
     const todos = report.todos.filter((todo) => !inPlace.has(todo)).map((todo) => `# TODO: ${todo}\n`);
-    return `# Imported from ${printable(source)}\n${todos.join("")}${yaml}`;
+    const output = `# Imported from ${printable(source)}\n${todos.join("")}${yaml}`;
+    return { output, trial: report.failures === 0 ? trialOf(document, credentials) : undefined };
 }

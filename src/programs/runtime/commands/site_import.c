@@ -16,10 +16,12 @@
 #include "core/codec/yaml/yaml.h"
 #include "programs/runtime/caddy_adapt.h"
 #include "programs/runtime/compiler_client.h"
+#include "programs/runtime/import_trial.h"
 
 extern const char js_tool_import[]; /* NUL-terminated: embedded by cmake/javascript.cmake */
 
 enum { INPUT_MIB = 16, INPUT_MAX = INPUT_MIB << 20, MEMORY_MIB = 4096, TIMEOUT_S = 120 };
+enum { LOG_MAX = 64 * 1024 };
 
 struct import {
     struct compiler_client *compiler;
@@ -180,6 +182,22 @@ static json_t *translate(struct import *im, json_t *input)
     return response;
 }
 
+static int check_output(struct str trial, const char *program)
+{
+    struct buf log;
+    struct err e = {0};
+    buf_init(&log, LOG_MAX);
+    const enum err_code rc = trial.len > 0 ? import_trial_run(trial, &log, &e) : ERR_OK;
+    if (rc == ERR_INVALID) {
+        (void)fprintf(stderr, "%.*s%s: %s: run dgate check for the lines to change\n",
+                      STR_ARG(buf_str(&log)), program, e.msg);
+    } else if (rc != ERR_OK) {
+        (void)fprintf(stderr, "%s: the output is not checked: %s\n", program, e.msg);
+    }
+    buf_finish(&log);
+    return rc == ERR_OK ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
 static int print_result(const json_t *result, const char *program)
 {
     const json_t *lines = json_object_get(result, "report");
@@ -191,7 +209,7 @@ static int print_result(const json_t *result, const char *program)
     json_each (line, lines)
         (void)fprintf(stderr, "%s\n", json_string_value(line));
     if (failures == 0)
-        return EXIT_SUCCESS;
+        return check_output(json_text_member(result, "trial"), program);
     (void)fprintf(stderr, "%s: %lld %s could not be translated\n", program, failures,
                   failures == 1 ? "item" : "items");
     return EXIT_FAILURE;

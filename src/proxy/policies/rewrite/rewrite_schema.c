@@ -15,11 +15,11 @@ static enum err_code check_host(struct str text, struct err *e)
     return err_set(e, ERR_INVALID, "must be a host with an optional port");
 }
 
-/* A path may begin with a group of a regular expression, such as {1}. */
+/* A path may begin with a group of a regular expression, such as {1}, or with {*}. */
 static bool starts_with_group(struct str text)
 {
-    return text.len > 2 && text.p[0] == '{' && text.p[1] >= '1' && text.p[1] <= '9' &&
-           text.p[2] == '}';
+    return text.len > 2 && text.p[0] == '{' && text.p[2] == '}' &&
+           ((text.p[1] >= '1' && text.p[1] <= '9') || text.p[1] == '*');
 }
 
 static enum err_code check_start(struct str text, struct err *e)

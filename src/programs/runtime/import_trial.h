@@ -1,0 +1,13 @@
+/* Import trial: runs the server's check on an importer's output (js/tool/import/sites/trial.ts). */
+#ifndef PROGRAMS_RUNTIME_IMPORT_TRIAL_H
+#define PROGRAMS_RUNTIME_IMPORT_TRIAL_H
+
+#include "core/base/buf.h"
+#include "core/base/err.h"
+
+/* Returns ERR_INVALID if the server rejects the file, and appends its messages to log. Returns
+ * another error if the check cannot run. */
+enum err_code import_trial_run(struct str file, struct buf *log, struct err *e)
+    __attribute__((warn_unused_result));
+
+#endif
