@@ -1,7 +1,9 @@
 // make test-instructions: counts the worker's instructions per request with callgrind, and compares them with
 // bench/instructions.json. docs/internals/benchmarks.md describes it.
 //
-//     [SITES=5000] node bench/instructions.mjs [--record]
+//     [SITES=5000] node bench/instructions.mjs [--record | --guards]
+//
+// --guards prints only the counts of the guard cases, which also run on the last release (DGATE_BIN).
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -110,7 +112,7 @@ async function plainAndModules() {
     }
 }
 
-// Each site and the routes without hosts guard /admin. The last site has no guard.
+// Each site and the routes without hosts guard /admin. One more site has no guard, and one guards an expression.
 async function guards() {
     const upstream = await serve(http.createServer((_, response) => response.end(SMALL)));
     const access = { allow: ['127.0.0.1'] };
@@ -119,10 +121,14 @@ async function guards() {
         domains: [{ name: 'routes', patterns: ['routes.localhost'] }],
         services: [{ name: 'up', urls: [`http://${upstream}`] }],
         routes: [{ name: 'all', paths: ['/**'], service: 'up' }, { name: 'admin', paths: ['/admin/**'], service: 'up', policies: { access } }],
-        sites: { ...Object.fromEntries(hosts.map((host) => [`http://${host}`, { service: 'up', '/admin/**': { access } }])), 'http://open.localhost': { service: 'up' } },
+        sites: {
+            ...Object.fromEntries(hosts.map((host) => [`http://${host}`, { service: 'up', '/admin/**': { access } }])),
+            'http://open.localhost': { service: 'up' },
+            'http://regex.localhost': { service: 'up', '~.*\\.php': { access } },
+        },
     }).start();
     const options = { agent: new http.Agent({ keepAlive: true }), timeout: 120000 };
-    const requests = { guarded: [hosts[0], '/admin/x'], besideGuard: [hosts[0], '/shop'], openSite: ['open.localhost', '/shop'], guardedRoute: ['routes.localhost', '/admin/x'] };
+    const requests = { guarded: [hosts[0], '/admin/x'], besideGuard: [hosts[0], '/shop'], besideRegex: ['regex.localhost', '/shop'], openSite: ['open.localhost', '/shop'], guardedRoute: ['routes.localhost', '/admin/x'] };
     const counts = {};
     try {
         for (const [name, [Host, path]] of Object.entries(requests)) counts[name] = await count(name, gateway, REQUESTS, () => gateway.proxy(path, { ...options, headers: { Host } }));
@@ -156,6 +162,10 @@ function compare(measured, recorded) {
     return passed;
 }
 
+if (process.argv[2] === '--guards') {
+    console.log(await guards());
+    process.exit();
+}
 const measured = { ...(await plainAndModules()), ...(await guards()), ...(await production()) };
 const recorded = JSON.parse(readFileSync(RECORDED, 'utf8'));
 if (process.argv[2] === '--record') {

@@ -192,8 +192,8 @@ export class World {
             count('changes');
             appendFileSync(join(this.dir, 'changes'), `${new Date().toISOString()} ${response.status} ${method} ${path} ${JSON.stringify(body)}\n`);
         }
-        // Slots share upstreams, so a route on a site's host may lead past that site's guard. It keeps its last version.
-        if (response.status === 400 && / reaches \S+ of route \S+ without its /.test(response.text)) return void count('rejected ways around a site');
+        // Slots share upstreams, so a route may lead past a guard of its host. It keeps its last version.
+        if (response.status === 400 && / reaches \S+ of route \S+ without its /.test(response.text)) return void count('rejected ways around a guard');
         if (!(response.status < 300)) return fault('a valid admin call fails', { method, path, body, status: response.status, text: response.text });
         return response.headers['content-type']?.includes('json') ? response.json.data ?? true : response.text || true;
     }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import test from 'node:test';
-import { Gateway, SERVER } from '../e2e/lib/gateway.mjs';
+import { freePort, Gateway, SERVER } from '../e2e/lib/gateway.mjs';
 import { install, LAST_RELEASE, startReleased, upgrade } from './released.mjs';
 
 const access = { allow: ['10.0.0.0/8'] };
@@ -67,6 +67,25 @@ test('an upgrade is rejected until each response that gains a module accepts it'
         await node.module('typo', 'export function requestModifier() {}');
         await upgrade(node);
         assert.deepEqual([(await node.proxy('/health')).status, (await node.proxy('/edited')).headers['x-edited']], [401, '1']);
+    } finally {
+        await node.remove();
+    }
+});
+
+test('the list has rewrites into a guarded path, and the guards of other namespaces on a listener', async () => {
+    const port = await freePort();
+    const node = await startReleased(LAST_RELEASE, (options) => new Gateway({ workers: 1, proxy: { listener_ports: [`${port}`] } }, options).start());
+    try {
+        await node.put('namespace', { name: 'team' });
+        await node.put('listener', { name: 'both', port, namespaces: ['default', 'team'] });
+        await node.put('service', { name: 'app', urls: ['http://127.0.0.1:1'] });
+        for (const each of [
+            { name: 'admin', paths: ['/admin/**'], service: 'app', policies: { access } }, { name: 'en', paths: ['/en/**'], service: 'app', stripPath: true },
+            route('ops', '/ops/**', { access }, { listeners: ['both'] }), route('below', '/ops/x', {}, { namespace: 'team', listeners: ['both'] }),
+            route('apart', '/admin/x', {}, { namespace: 'team' }),
+        ]) await node.put('route', each);
+        const { status, stderr } = spawnSync(SERVER, ['--check', '-c', node.file], { cwd: node.dir, encoding: 'utf8' });
+        assert.deepEqual([status, stderr.match(/\S+(?=: after the upgrade)/g)], [1, ['default/en', 'team/below']], stderr);
     } finally {
         await node.remove();
     }

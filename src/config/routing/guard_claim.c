@@ -6,6 +6,7 @@
 #include "config/model/model_listener.h"
 #include "config/model/modules/guard_modules.h"
 #include "config/model/routes/route_match.h"
+#include "config/routing/guard_source.h"
 #include "config/routing/path_cover.h"
 #include "config/routing/path_pattern.h"
 #include "config/routing/route_input.h"
@@ -24,58 +25,14 @@ static bool has_tag(const struct model_route *route, const char *tag)
     return model_strings_has(&route->tags, tag);
 }
 
-/* Returns the rest of the first tag that begins with start, or NULL. */
-static const char *tag_after(const struct model_strings *tags, const char *start)
-{
-    for (size_t i = 0; i < tags->n; i++) {
-        if (strncmp(tags->v[i], start, strlen(start)) == 0)
-            return tags->v[i] + strlen(start);
-    }
-    return NULL;
-}
-
-/* Returns the provider that a tag names as the author, or NULL. */
-static const char *provider_of(const struct model_strings *tags)
-{
-    if (tag_after(tags, "docker:Container/") != NULL)
-        return "docker";
-    for (size_t i = 0; i < tags->n; i++) {
-        const struct str tag = str_of(tags->v[i]); /* kubernetes:KIND/NAMESPACE/NAME */
-        if (str_starts(tag, STR("kubernetes:")) && str_contains(tag, STR("/")))
-            return "kubernetes";
-    }
-    return NULL;
-}
-
 bool guard_claim_is_provided(const struct model_route *route)
 {
-    return provider_of(&route->tags) != NULL;
-}
-
-/* UNTIL 0.4: the providers of 0.3.0 write no source tag. Returns NULL for any other route. */
-static const char *implied_source(const struct model_strings *tags)
-{
-    return tag_after(tags, RESTRICTIONS_SOURCE_TAG) == NULL ? provider_of(tags) : NULL;
-}
-
-/* Returns true if the route's translator has decided about the guards of a resource with these tags. */
-static bool is_left_to_source(const struct model_route *route, const struct model_strings *tags)
-{
-    const char *own = tag_after(&route->tags, RESTRICTIONS_SOURCE_TAG);
-    const char *other = tag_after(tags, RESTRICTIONS_SOURCE_TAG);
-    other = other != NULL ? other : implied_source(tags);
-    return own != NULL ? other != NULL && strcmp(own, other) == 0
-                       : implied_source(&route->tags) != NULL;
-}
-
-static bool is_translated(const struct model_route *route)
-{
-    return tag_after(&route->tags, RESTRICTIONS_SOURCE_TAG) != NULL;
+    return guard_source_provider(&route->tags) != NULL;
 }
 
 static bool is_from_labels(const struct model_route *route)
 {
-    const char *provider = provider_of(&route->tags);
+    const char *provider = guard_source_provider(&route->tags);
     return provider != NULL && strcmp(provider, "docker") == 0;
 }
 
@@ -84,7 +41,7 @@ bool guard_claim_tells_slash_apart(const struct model_route *own, const struct m
     /* As in Traefik, /v2 is not /v2/. Only a guard keeps both. */
     if (is_from_labels(own) && is_from_labels(guarded) && !restrictions_guard_spellings(guarded))
         return true;
-    return is_translated(own) && is_left_to_source(own, &guarded->tags) &&
+    return guard_source_is_translated(own) && guard_source_decides(own, &guarded->tags) &&
            restrictions_accepts(&guarded->tags, "guard_spelling");
 }
 
@@ -125,22 +82,12 @@ struct path_pattern *guard_claim_cover(struct path_pattern *p, enum guard_claim_
     return reach == GUARD_CLAIM_PAGES ? path_pattern_ref(p) : NULL;
 }
 
-bool guard_claim_is_beside_site(const struct model_route *route, const struct model_route *guarded)
-{
-    bool shares_host = false;
-    for (size_t i = 0; i < route->match.hosts.n; i++)
-        shares_host |= model_strings_has(&guarded->match.hosts, route->match.hosts.v[i]);
-    return shares_host && route->listeners.n + guarded->listeners.n == 0 &&
-           tag_after(&guarded->tags, "from-site:") != NULL &&
-           tag_after(&route->tags, "from-site:") == NULL;
-}
-
 bool guard_claim_follows_domains(const struct model_route *route)
 {
     return route->match.hosts.n == 0 && model_listener_uses_default_ports(route) &&
            !restrictions_accepts(&route->tags, "mtls_bypass") &&
-           implied_source(&route->tags) == NULL &&
-           (is_translated(route) ||
+           guard_source_implied(&route->tags) == NULL &&
+           (guard_source_is_translated(route) ||
             (!has_tag(route, "public") && route_match_clients(route->match.when) == NULL));
 }
 
@@ -214,7 +161,7 @@ static bool is_other_site(const struct guard_claim *c)
 {
     const struct model_strings *hosts = &c->own.route->match.hosts;
     bool is_more_exact = false;
-    if (c->wildcard.len == 0 || tag_after(&c->own.route->tags, "from-site:") == NULL)
+    if (c->wildcard.len == 0 || guard_source_site(c->own.route) == NULL)
         return false;
     for (size_t i = 0; i < hosts->n; i++) {
         if (str_eq_nocase(str_skip(str_of(hosts->v[i]), 1), c->wildcard) && hosts->v[i][0] == '*')
@@ -234,7 +181,7 @@ static bool is_same_route(const struct model_route *a, const struct model_route 
 static bool has_own_clients(const struct guard_claim *c)
 {
     const json_t *clients = route_match_clients(c->own.route->match.when);
-    return clients != NULL && !is_translated(c->own.route) &&
+    return clients != NULL && !guard_source_is_translated(c->own.route) &&
            json_equal(clients, route_match_clients(c->guarded->match.when)) == 0;
 }
 
@@ -250,25 +197,19 @@ static bool is_wider(const struct guard_claim *c)
                               : path_cover_is_wider(c->pattern, c->mark->pattern);
 }
 
-/* A translator writes the tag for a rewrite, and not for the guards that others add below it. */
-static bool accepts_bypass(const struct guard_claim *c)
-{
-    return has_tag(c->own.route, RESTRICTIONS_BYPASS_TAG) &&
-           (c->pattern == NULL || !is_translated(c->own.route) || !is_wider(c));
-}
-
 static bool is_exempt(const struct guard_claim *c)
 {
     const struct model_route *own = c->own.route;
-    return is_same_route(own, c->guarded) || accepts_bypass(c) ||
+    return is_same_route(own, c->guarded) || has_tag(own, RESTRICTIONS_BYPASS_TAG) ||
            (c->guarded->match.hosts.n == 0 && own->match.hosts.n > 0) || is_other_site(c) ||
-           is_left_to_source(own, &c->guarded->tags) || (c->pattern != NULL && has_own_clients(c));
+           guard_source_decides(own, &c->guarded->tags) ||
+           (c->pattern != NULL && has_own_clients(c));
 }
 
 static bool is_same_site(const struct guard_claim *c)
 {
-    const char *own = tag_after(&c->own.route->tags, "from-site:");
-    const char *other = tag_after(&c->guarded->tags, "from-site:");
+    const char *own = guard_source_site(c->own.route);
+    const char *other = guard_source_site(c->guarded);
     return own != NULL && other != NULL && strcmp(own, other) == 0;
 }
 
@@ -286,7 +227,7 @@ static bool may_have_replaced(const struct guard_claim *c)
 
 static bool may_choose(const struct guard_claim *c)
 {
-    return c->pattern != NULL && !is_translated(c->own.route) &&
+    return c->pattern != NULL && !guard_source_is_translated(c->own.route) &&
            (may_have_replaced(c) || !is_wider(c));
 }
 
@@ -404,7 +345,8 @@ static struct restrictions_lack lacking_of_claim(struct guard_claim *c)
     struct comparison x = {.wanted.route = c->guarded,
                            .own = c->own,
                            .may_be_alternative = c->guarded->match.when != NULL &&
-                                                 c->pattern != NULL && !is_translated(c->own.route),
+                                                 c->pattern != NULL &&
+                                                 !guard_source_is_translated(c->own.route),
                            .is_preflight = is_preflight(c)};
     struct restrictions_lack lack = are_guards_due(c) ? lacking_guard(&x) : nothing;
     x.is_chosen = lack.policy != NULL && may_choose(c);
@@ -430,7 +372,8 @@ struct restrictions_lack guard_claim_lacking(struct guard_claim *c)
 struct restrictions_lack guard_claim_lacking_of_namespace(struct guard_settings own)
 {
     if (own.ns == NULL || json_object_size(own.ns->policies) == 0 ||
-        json_object_size(own.route->policies) == 0 || is_left_to_source(own.route, &own.ns->tags))
+        json_object_size(own.route->policies) == 0 ||
+        guard_source_decides(own.route, &own.ns->tags))
         return nothing;
     const struct model_route plain = {.ns = own.route->ns};
     /* The rules of access add up (config/model/policies/policies_sum.h). */

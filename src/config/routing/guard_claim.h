@@ -45,9 +45,6 @@ struct restrictions_lack guard_claim_lacking_after_move(struct guard_settings ow
                                                         struct guard_settings other,
                                                         const struct path_pattern *pattern);
 
-/* Returns true if the route is in no site, and names a host of the site of guarded on the default ports. */
-bool guard_claim_is_beside_site(const struct model_route *route, const struct model_route *guarded);
-
 /* Returns true if the route needs a client certificate as soon as a domain of its namespace does. */
 bool guard_claim_follows_domains(const struct model_route *route);
 

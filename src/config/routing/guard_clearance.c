@@ -1,12 +1,17 @@
 #include "config/routing/guard_clearance.h"
 
+#include <string.h>
+
+#include "config/routing/guard_rewrite.h"
 #include "config/routing/path_cover.h"
 #include "config/routing/path_pattern.h"
+#include "config/routing/regexp.h"
 #include "core/base/mem.h"
 
 enum {
     PROOFS_MIN = 2,
     PROOFS_MAX = 64,
+    TEXT_MAX = 12,
     WORK_MAX = 512,  /* steps of one proof; a mark is one */
     WORK_ROUTE = 16, /* for comparing the settings of its route */
 };
@@ -54,6 +59,62 @@ static bool may_meet(const struct path_pattern *a, const struct path_pattern *b)
     return true;
 }
 
+/* --- texts --- */
+
+struct text {
+    char v[TEXT_MAX];
+    size_t len;
+};
+
+/* Keeps the longest. A path has a final slash in only one of its spellings. */
+static void consider(void *user, struct str text)
+{
+    struct text *best = user;
+    text = str_slice(text, 0, text.len < TEXT_MAX ? text.len : TEXT_MAX);
+    while (str_ends(text, STR("/")))
+        text.len--;
+    if (text.len <= best->len)
+        return;
+    for (best->len = 0; best->len < text.len; best->len++)
+        best->v[best->len] = str_lower(text.p[best->len]);
+}
+
+/* Adds a text that each path of the pattern has, and so each path below them. Returns false if it
+ * knows none, or has no room. */
+static bool add_text(struct guard_clearance_proof *proof, const struct path_pattern *pattern)
+{
+    struct text best = {0};
+    size_t n = 0;
+    const struct path_pattern_part *parts = path_pattern_parts(pattern, &n);
+    for (size_t i = 0; i < n; i++) {
+        if (parts[i].kind == PATH_PATTERN_LITERAL)
+            consider(&best, parts[i].text);
+        else if (parts[i].kind == PATH_PATTERN_REGEX)
+            regexp_each_literal(parts[i].text, consider, &best);
+    }
+    if (guard_clearance_has_text(proof, (struct str){best.v, best.len}))
+        return true;
+    const size_t used = strlen(proof->texts);
+    if (best.len == 0 || used + 1 + best.len >= sizeof(proof->texts))
+        return false;
+    proof->texts[used] = (char)best.len;
+    memcpy(proof->texts + used + 1, best.v, best.len);
+    return true;
+}
+
+bool guard_clearance_has_text(const struct guard_clearance_proof *p, struct str path)
+{
+    for (const char *at = p->texts; *at != 0; at += 1 + *at) {
+        const struct str text = {at + 1, (size_t)*at};
+        const char first = (char)(text.p[0] | 0x20);
+        for (size_t i = 0; i + text.len <= path.len; i++) {
+            if ((path.p[i] | 0x20) == first && str_starts_nocase(str_skip(path, i), text))
+                return true;
+        }
+    }
+    return false;
+}
+
 /* --- the proof --- */
 
 struct prover {
@@ -82,7 +143,8 @@ static bool on_mark(void *user, const struct guarded_paths_mark *mark)
     struct prover *p = user;
     const bool meets = may_meet(p->pattern, mark->cover != NULL ? mark->cover : mark->pattern);
     p->work += meets ? WORK_ROUTE : 1;
-    p->proof->is_valid = p->work <= WORK_MAX && (!meets || is_harmless(p, mark));
+    p->proof->is_valid = p->work <= WORK_MAX &&
+                         (!meets || is_harmless(p, mark) || add_text(p->proof, mark->pattern));
     return p->proof->is_valid;
 }
 
@@ -90,6 +152,7 @@ static enum router_result prove(void *user, const struct guarded_paths *g, struc
 {
     struct prover *p = user;
     p->wildcard = suffix;
+    p->proof->rewrites = guard_rewrite_is_used(p->cover->own);
     p->proof->subfolders |=
         guarded_paths_each_above(g, guarded_paths_folder(p->pattern), on_mark, p);
     return p->proof->is_valid ? ROUTER_NO_PATH : ROUTER_FOUND;

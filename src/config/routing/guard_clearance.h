@@ -7,6 +7,8 @@
 
 #include "config/routing/guard_cover.h"
 
+enum { GUARD_CLEARANCE_TEXTS_SIZE = 58 };
+
 /* The proof for one pattern, router and host. */
 struct guard_clearance_proof {
     uint64_t version; /* router_marks_version() */
@@ -14,7 +16,10 @@ struct guard_clearance_proof {
     const void *hosts;   /* as in struct router_match */
     uint64_t subfolders; /* the bits of those that may have marks */
     uint32_t folder_len; /* of the pattern */
-    bool is_valid;       /* no mark in that folder or above it matters */
+    bool is_valid; /* no mark in that folder or above it matters, unless texts stands for it */
+    bool rewrites; /* the route changes the path, and its host has marks */
+    /* Texts in lower case, each with its length before it, and then 0. The remaining marks match only paths that have one. */
+    char texts[GUARD_CLEARANCE_TEXTS_SIZE];
 };
 
 /* The cached proofs of one route. Discard them when the route's settings change. */
@@ -49,12 +54,15 @@ const struct guard_clearance_proof *guard_clearance_add(struct guard_clearance *
 bool guard_clearance_meets_mark(const struct guard_clearance_proof *p, const struct router *router,
                                 const struct router_request *request);
 
+/* Returns true if the path has one of the proof's texts, in any letter case. */
+bool guard_clearance_has_text(const struct guard_clearance_proof *p, struct str path);
+
 /* Returns true if the request, whose path is plain, needs neither check. */
 static inline bool guard_clearance_holds(const struct guard_clearance_proof *p,
                                          const struct router *router,
                                          const struct router_request *request)
 {
-    return p->is_valid &&
+    return p->is_valid && (p->texts[0] == 0 || !guard_clearance_has_text(p, request->path)) &&
            (p->subfolders == 0 ||
             (p->subfolders & guarded_paths_bit(str_skip(request->path, p->folder_len))) == 0 ||
             !guard_clearance_meets_mark(p, router, request));

@@ -9,6 +9,7 @@
 #include "proxy/request/proxy_ambiguity.h"
 #include "proxy/request/proxy_error.h"
 #include "proxy/request/proxy_listener.h"
+#include "proxy/request/proxy_rewritten.h"
 
 /* Any client can repeat the request, so only the first of each route is a warning. */
 static struct str note(const struct proxy_request *r, struct str text)
@@ -31,6 +32,22 @@ static enum proxy_action reject(struct proxy_request *r, const char *why)
                               "the path has a guard that its route lacks", note(r, text));
 }
 
+static enum proxy_action reject_complex(struct proxy_request *r)
+{
+    return proxy_error_reject(r, PROXY_CODE_PATH_MATCH_LIMIT,
+                              "path matching exceeded its work limit", (struct str){0});
+}
+
+static __attribute__((noinline)) enum proxy_action check_rewritten(
+    struct proxy_request *r, const struct router_request *request, const struct router_match *m)
+{
+    char text[GUARD_COVER_TEXT_SIZE] __attribute__((uninitialized));
+    const enum router_result result = proxy_rewritten_check(r, request, m, text);
+    if (result == ROUTER_TOO_COMPLEX)
+        return reject_complex(r);
+    return result == ROUTER_FOUND ? reject(r, text) : PROXY_NEXT;
+}
+
 /* The requests of the slow path. Not inlined, so that the others do not pay for its frame. */
 static __attribute__((noinline)) enum proxy_action check_all(struct proxy_request *r,
                                                              const struct router_request *request,
@@ -40,12 +57,14 @@ static __attribute__((noinline)) enum proxy_action check_all(struct proxy_reques
     struct guard_cover cover = catalog_route_cover(r->route, r->ns->router);
     cover.memo = &catalog_route_clearance(r->route)->memo;
     const enum router_result result = guard_cover_check(&cover, request, m->pattern);
-    if (result == ROUTER_TOO_COMPLEX) {
-        return proxy_error_reject(r, PROXY_CODE_PATH_MATCH_LIMIT,
-                                  "path matching exceeded its work limit", (struct str){0});
-    }
-    return result == ROUTER_FOUND ? reject(r, guard_cover_describe(&cover, text))
-                                  : proxy_ambiguity_check(r, request, m);
+    if (result == ROUTER_TOO_COMPLEX)
+        return reject_complex(r);
+    if (result == ROUTER_FOUND)
+        return reject(r, guard_cover_describe(&cover, text));
+    const enum proxy_action action = proxy_ambiguity_check(r, request, m);
+    return action == PROXY_NEXT && router_marks_version(r->ns->router) != 0
+               ? check_rewritten(r, request, m)
+               : action;
 }
 
 static __attribute__((noinline)) const struct guard_clearance_proof *prove(
@@ -55,19 +74,22 @@ static __attribute__((noinline)) const struct guard_clearance_proof *prove(
     return guard_clearance_add(catalog_route_clearance(r->route), &cover, request, m);
 }
 
-static bool is_clear(struct proxy_request *r, const struct router_request *request,
-                     const struct router_match *m)
+static enum proxy_action check_by_proof(struct proxy_request *r,
+                                        const struct router_request *request,
+                                        const struct router_match *m)
 {
     const struct guard_clearance *known = r->route->clearance;
     const uint64_t version = router_marks_version(r->ns->router);
     if (version == 0)
-        return true;
+        return PROXY_NEXT;
     if (!r->is_plain_path)
-        return false;
+        return check_all(r, request, m);
     const struct guard_clearance_proof *proof =
         known != NULL ? guard_clearance_find(known, version, m) : NULL;
-    return guard_clearance_holds(proof != NULL ? proof : prove(r, request, m), r->ns->router,
-                                 request);
+    proof = proof != NULL ? proof : prove(r, request, m);
+    if (!guard_clearance_holds(proof, r->ns->router, request))
+        return check_all(r, request, m);
+    return proof->rewrites ? check_rewritten(r, request, m) : PROXY_NEXT;
 }
 
 enum proxy_action proxy_guards_check_near(struct proxy_request *r,
@@ -78,9 +100,8 @@ enum proxy_action proxy_guards_check_near(struct proxy_request *r,
     if ((checks & CATALOG_ROUTE_NEEDS_CERTIFICATE) != 0 && r->down->listener_port == 0 &&
         !r->client_cert_verified)
         return reject(r, GUARD_CLAIM_CERTIFICATE);
-    return (checks & CATALOG_ROUTE_LEAVES_NAMESPACE) == 0 && !r->ns->has_guarded_neighbors &&
-                   is_clear(r, request, m)
-               ? PROXY_NEXT
+    return (checks & CATALOG_ROUTE_LEAVES_NAMESPACE) == 0 && !r->ns->has_guarded_neighbors
+               ? check_by_proof(r, request, m)
                : check_all(r, request, m);
 }
 

@@ -34,6 +34,7 @@ const exchange = (more) => ({
 });
 
 const office = { access: { allow: ['10.0.0.0/8'] } };
+const hosts = ['second.test'];
 const second = (path, more, policies = office) => ({ routes: [route({ policies }), route({ name: 'second', paths: [path], ...more })] });
 const secret = (more) => ({ headers: { request: { secrets: [{ name: 'X-Token', secret: 'key', ...more }] } } });
 const canary = (more) => ({ ...service('http://127.0.0.1:2'), ...own({ ...secret(more), split: { service: 't', percent: 5 } }) });
@@ -42,12 +43,13 @@ const canary = (more) => ({ ...service('http://127.0.0.1:2'), ...own({ ...secret
 const GAPS = {
     // Only a provider's route is stored like this. guards/cover.test.mjs has the rules.
     path_guarded: [[second('/admin/upload', { tags: ['docker:Container/a', 'guard-source:docker'] })], [second('/admin/upload', { policies: office })]],
+    // A second host. A write rejects these ways within one host.
     path_bypass: [[
-        second('/en/**', { stripPath: true }),
-        second('~/v[0-9]+/(.*)', { policies: { rewrite: { path: '/{1}' } } }),
-        second('/u/{id}', { policies: { rewrite: { path: '/admin/users/{id}' } } }),
-        second('/b/**', { service: undefined, backends: [{ service: 's', policies: { rewrite: { prefix: '/' } } }] }),
-        { ...service('http://localhost:1/admin'), ...second('/users', { service: 't' }) },
+        second('/en/**', { hosts, stripPath: true }),
+        second('~/v[0-9]+/(.*)', { hosts, policies: { rewrite: { path: '/{1}' } } }),
+        second('/u/{id}', { hosts, policies: { rewrite: { path: '/admin/users/{id}' } } }),
+        second('/b/**', { hosts, service: undefined, backends: [{ service: 's', policies: { rewrite: { prefix: '/' } } }] }),
+        { ...service('http://localhost:1/admin'), ...second('/users', { hosts, service: 't' }) },
     ], [
         second('/en/**', { stripPath: true, policies: office }),
         second('/en/**', { stripPath: true, tags: ['public'] }),
@@ -168,6 +170,10 @@ test('a write finds a route that reaches the same resource, whichever comes firs
     ]) {
         for (const [stored, written] of [pair, [...pair].reverse()]) {
             const { ns: namespace } = await apply({ ...service('http://127.0.0.1:2'), routes: [...many, ...others, stored] });
+            if (expected[0] === 'path_bypass' && written !== guarded) {
+                assert.match((await gateway.admin('PUT', '/api/v1/route', { ...written, namespace })).json.error, /reaches \/admin/);
+                continue;
+            }
             assert.deepEqual([written, await put('route', { ...written, namespace }), await doctor(namespace)], [written, expected, expected]);
         }
     }

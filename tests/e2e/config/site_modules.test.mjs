@@ -156,7 +156,7 @@ test('a path stays closed if its requests would pass a guard, and forges no iden
 test("the guard gap checks follow a path to the site's target, unless its module responds", (t) => withSite(t, async ({ apply, gateway, upstream }) => {
     const site = (module) => ({ upstream, '/admin/**': { module, access: '10.0.0.0/8' }, '/en/**': { stripPath: true } });
     assert.doesNotMatch(await apply(site('./handler.js')), /path_bypass/);
-    assert.match(await apply({ ...site('./path.js'), '/de/**': { stripPath: true } }), /\/de\/admin.*path_bypass/);
+    await assert.rejects(apply({ ...site('./path.js'), '/de/**': { stripPath: true } }), /reaches \/admin.*path_bypass/);
     await apply({ upstream, '/admin/**': { access: '10.0.0.0/8' }, '/fr/**': './request.js' });
     assert.match((await gateway.admin('PUT', '/api/v1/route', {
         name: 'it', hosts: ['app.test'], paths: ['/it/**'], methods: ['*'], stripPath: true, modules: ['app.test_fr'], tags: ['fallback-route:app.test'],
@@ -175,7 +175,7 @@ test('plan finds a rewrite into a guarded path that has a module, and names the 
         'http://a.test': { upstream: '127.0.0.1:3000', '/admin/**': { module: './request.js', access: '10.0.0.0/8' }, ...more },
         'http://b.test': { upstream: '127.0.0.1:3001', retries, '/**': './request.js' },
     } });
-    const dir = npmProject(t, { ...FILES, 'old.yaml': file({}, 1), 'new.yaml': file({ '/en/**': { stripPath: true } }, 2) });
+    const dir = npmProject(t, { ...FILES, 'old.yaml': file({}, 1), 'new.yaml': file({ '/en/**': { stripPath: true, tags: ['accept:path_bypass'] } }, 2) });
     const { status, stdout } = await dgate(dir, ['plan', '--from', 'old.yaml', '-f', 'new.yaml', '--fail-on', 'guard']);
     assert.match(stdout, /! GET a\.test\/en\/admin[^]*retries of the target of b\.test/);
     assert.equal(status, 1);

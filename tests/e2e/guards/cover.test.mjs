@@ -144,6 +144,30 @@ test('a route that would get 403 on its own path is rejected', async () => {
     for (const route of [all, ['~.*\\.php'], ['/admin/x', tags('docker:Container/a', 'guard-source:docker')]]) assert.ok((await put('new', route)).status < 300);
 });
 
+test('a rewrite into a guarded path is rejected, or gets 403 if the guard came later', async () => {
+    const strips = ['/en/**', { stripPath: true }];
+    const { ns, put, send } = await create([all, strips, ['~/v1/(.*)', { policies: { rewrite: { path: '/{1}' } } }],
+        ['/b/**', { service: undefined, backends: [{ service: 's', policies: { rewrite: { prefix: '/' } } }] }]]);
+    await gateway.put('service', { name: 'other', namespace: ns, urls: [`http://127.0.0.1:${app.address().port}/other`] });
+    await put('apart', ['/apart/**', { stripPath: true, service: 'other' }]);
+    assert.equal(await send('/en/admin'), 200);
+    assert.match((await put('g', ['/admin', office])).json.warnings.join(), /\/en\/admin reaches .*so it gets 403/);
+    for (const path of ['/en/admin', '/en/admin/x', '/en/ADMIN', '/en/admin%2Fx', '/v1/admin', '/b/admin']) assert.equal(await send(path), CLOSED, path);
+    for (const path of ['/en/shop', '/en', '/en/a%2Fb', '/apart/admin']) assert.equal(await send(path), 200, path);
+    await gateway.logged('GET /en/admin needs the access of route g, which route r1 lacks; repeat it there, or add the tag accept:path_bypass to route r1');
+    assert.match((await put('new', ['/de/**', { stripPath: true }])).json.error, /\/de\/admin reaches .*accept:path_bypass to route new$/);
+    assert.match((await put('new', ['/ops/**', office, { stripPath: true }])).json.error, /reaches \/ops\S* of route/);
+    await put('r1', [...strips, tags('accept:path_bypass')]);
+    await put('r2', ['/fr/**', { stripPath: true, policies: { access: false } }, tags('guard-source:docker', 'docker:Container/a', 'public')]);
+    assert.deepEqual([await send('/en/admin'), await send('/fr/admin'), await send('/fr/shop')], [200, CLOSED, 200]);
+});
+
+test('an open route beside guarded expressions serves no spelling of their paths', async () => {
+    const { send } = await create([all, ['~.*\\.php', office], ['/*.sql', office], ['~(?!/open/).*/secret/', office]]);
+    for (const path of ['/shop', '/a.phtml', '/open/secret/']) assert.equal(await send(path), 200, path);
+    for (const path of ['/a.php', '/a.PHP', '/a.php/', '/a.php/x', '/db/a.sql', '/A.SQL', '/a/secret', '/a/SECRET/']) assert.notEqual(await send(path), 200, path);
+});
+
 test("a route cannot drop a rule of its namespace's guard", async () => {
     const { ns, put, send } = await create([['/a', auth()]]);
     await gateway.put('namespace', { name: ns, ...auth({ groups: ['staff'] }) });

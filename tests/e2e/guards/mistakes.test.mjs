@@ -75,7 +75,8 @@ const EDITS = [
     ['route', 'paths: [/en/**], stripPath: true', /reaches \/admin\S* of route/],
     ['route', 'paths: [/en/**], modules: [strip]'],
     ['route', 'paths: [/admin/x], tags: ["guard-source:import", "accept:groups_replaced"]', /add the tag accept:path_bypass/],
-    ['route', 'paths: [/**], when: { headers: { X-Beta: "1" } }, tags: ["guard-source:import", "accept:path_bypass"]'],
+    ['route', 'paths: [/**], when: { headers: { X-Beta: "1" } }, tags: ["guard-source:import", public]'],
+    ['route', 'paths: [/en/**], stripPath: true, tags: ["guard-source:import", public], policies: { auth: false, access: false }', /reaches \/admin\S* of route/],
 ];
 
 const app = http.createServer((req, res) => res.setHeader('X-Path', posix.normalize(decodeURIComponent(req.url))).end());
@@ -197,4 +198,34 @@ test('a guard that is added to an imported site covers the paths below it, and a
     const statuses = [];
     for (const path of ['/page', '/page/x', '/hidden', '/hidden/x', '/en/page', '/mine/x', '/en/mine/x']) statuses.push((await gateway.proxy(path, { headers: { host: 'imported.localhost' } })).status);
     assert.deepEqual(statuses, [403, 200, 404, 200, 200, 403, 403], sites);
+});
+
+test("an imported rewrite opens no guard of the user, and the user's opens no imported one", async () => {
+    const pass = `proxy_pass http://127.0.0.1:${app.address().port}`;
+    const { output } = importText('nginx', `server { listen 80; location / { ${pass}; } location /en/ { ${pass}/; }
+        location /page/ { allow 10.0.0.1; deny all; ${pass}; } location /hidden/ { return 404; } }`);
+    const file = join(gateway.dir, 'imported.yaml');
+    const sites = output.slice(output.search(/^sites:/m)).replace(/^ {2}\S.*:$/m, '  http://mixed.localhost:');
+    const apply = async (line) => {
+        writeFileSync(file, `${sites.trimEnd()}\n    ${line.replace('UP', `"127.0.0.1:${app.address().port}"`)}\n`);
+        return cli(gateway.adminUrl, `apply -f ${file}`);
+    };
+    assert.match((await apply('/mine/**: { access: 10.0.0.2 }')).stderr, /reaches \/mine\S* of the same upstream/);
+    assert.match((await apply('/mine/**: { respond: 404 }')).stderr, /reaches what \/mine\/\*\* closes/);
+    assert.match((await apply('/de/**: { upstream: UP, stripPath: true, access: 10.0.0.1 }')).stderr, /reaches what \/hidden\/\* closes/);
+    for (const [guarded, path] of [['/en/page', '/en/page/x'], ['"~.*[.]php"', '/en/a.php']]) {
+        const { status, stderr } = await apply(`${guarded}: { access: 10.0.0.2, upstream: "127.0.0.1:1" }`);
+        assert.equal(status, 0, stderr);
+        assert.equal((await gateway.proxy(path, { headers: { host: 'mixed.localhost' } })).status, 403, guarded);
+    }
+});
+
+test('equal users and keys are one guard, also after a rewrite', async () => {
+    const auth = (key) => `auth: { users: { ann: "{SHA}qUqP5cyxm6YcTAhz05Hph5gvu9M=" }, keys: { ann: ${key} } }`;
+    const { status, stderr } = await applySite(`/a/**: { ${auth(KEY)} }, /b/**: { ${auth(`${KEY}2`)} }, /en/**: { modules: [strip], ${auth(KEY)} }`);
+    assert.equal(status, 0, stderr);
+    const send = async (path, headers) => (await gateway.proxy(path, { headers: { host: `e${count}.localhost`, ...headers } })).status;
+    for (const headers of [{ 'X-Api-Key': KEY }, { Authorization: `Basic ${btoa('ann:test')}` }])
+        assert.deepEqual([await send('/en/a/x', headers), await send('/en/b/x', headers)], [200, 403]);
+    assert.equal(await send('/en/a/x'), 401);
 });

@@ -33,9 +33,10 @@ async function run(text, ...args) {
 }
 
 test('each start, check, apply and doctor give the same warning', async (t) => {
-    const file = withRoutes('paths: [/en/**], stripPath: true');
+    // The guard has no hosts, so the other route is a second host for its upstream.
+    const file = withRoutes('paths: [/en/**], stripPath: true').replace('hosts: [app.test], ', '');
     const message = 'paths: GET app.test/en/admin/x reaches /admin/x of route default/admin without its access; '
-        + 'repeat that here, or add the tag accept:path_bypass if this is intended (guard gap path_bypass)';
+        + 'repeat that, or add the tag accept:path_bypass to route r0 (guard gap path_bypass)';
     const assertOnce = (output) => assert.equal(output.replaceAll(`${dir}/`, '').split(`dgate.yaml:4 and dgate.yaml:3: route default/r0: ${message}`).length, 2, output);
     for (let i = 0; i < 2; i++) {
         for (const [status, ...flags] of [[0], [1, '--strict']]) {
@@ -77,7 +78,7 @@ test('routes that reach a guarded path in less obvious ways', async () => {
         [['paths: [/admin/upload]'], /route default\/r0: GET app.test\/admin\/upload gets 403/],
     ]) {
         const file = withRoutes(...routes);
-        const { status, output } = await run(file + SERVER, 'check', '--strict');
+        const { status, output } = await run(file + SERVER, 'check', ...(expected ? [] : ['--strict']));
         assert.equal(status, expected ? 1 : 0, file + output);
         if (expected) assert.match(output, expected);
     }

@@ -34,7 +34,7 @@ export interface Route {
 const LIMIT_ENDS: Fields = { errorPages: false, maxConcurrent: 0, sharedLimits: [] };
 const SERVING_ENDS: Fields = { ...LIMIT_ENDS, maxRequestBody: 0, cache: false, compress: false };
 const PROXY_ENDS: Fields = { ...SERVING_ENDS, preserveHost: true, attemptTimeout: 0, idleTimeout: 0 };
-/** The guards of the site then cover only their own requests, and its "false" opens no guard of another source. */
+/** The guards of the site then cover only their own requests, and neither its "false" nor its rewrites open a guard of another source. */
 const SOURCE_TAG = "guard-source:import";
 const REPEATED = ["request", "response", "auth", "access", "errorPages", "when"];
 const UPSTREAM_FIELDS = [
@@ -113,21 +113,6 @@ function mayLieBelow(inner: Route, outer: Route): boolean {
     return outer.pattern.kind !== "exact" && implies([literal("exact", inner.pattern.tests[0].text)], outer.pattern.tests);
 }
 
-/** DGate takes each repeated list of users for another guard: it rejects /a beside /a/*, and redirects to a fallback page. */
-function inheritsUsers(route: Route, routes: Route[]): boolean {
-    const auth = route.settings.auth as Fields | undefined;
-    if (!auth?.users && !auth?.usersFile) return false;
-    const above = routes.filter((other) => mayLieBelow(route, other));
-    const others = above.filter((other) => identity(other.settings.auth ?? false) !== identity(auth));
-    const encloses = ({ pattern, match }: Route, inner: Route): boolean =>
-        pattern !== inner.pattern &&
-        !match.methods &&
-        !match.when &&
-        (pattern.text === "/**" ||
-            (pattern.kind === "prefix" && inner.pattern.kind !== "regex" && implies(inner.pattern.tests, pattern.tests)));
-    return above.some((parent) => encloses(parent, route) && others.every((other) => encloses(other, parent)));
-}
-
 /** Whether a changed path may lead to what the other route serves. */
 function mayReach(route: Route, other: Route): boolean {
     const { upstream, folder } = route.settings;
@@ -140,11 +125,11 @@ function mayReach(route: Route, other: Route): boolean {
     return isShared && (isRewritten(route) || isRewritten(other));
 }
 
-/** Whether a changed path may lead to what the route denies. */
-function mayBeBypassed({ pattern, settings }: Route, routes: Route[]): boolean {
-    if (![403, 404].includes(statusIn(settings.respond) as number) || ["/", "/**"].includes(pattern.text)) return false;
+/** The routes whose changed path may lead to what this one denies. */
+function waysAround({ pattern, settings }: Route, routes: Route[]): Route[] {
+    if (![403, 404].includes(statusIn(settings.respond) as number) || ["/", "/**"].includes(pattern.text)) return [];
     const servers = routes.filter((other) => mayOverlap(other.pattern.tests, pattern.tests));
-    return servers.some((server) => routes.some((other) => other !== server && mayReach(other, server)));
+    return routes.filter((other) => servers.some((server) => other !== server && mayReach(other, server)));
 }
 
 /** Whether DGate would extend the route's guard or denial to paths below its pattern that the source leaves open. */
@@ -161,11 +146,11 @@ function coversMore(route: Route, routes: Route[]): boolean {
     return candidates.some((other, i) => (last < 0 || i <= last || other.pattern === candidates[last].pattern) && lacks(other));
 }
 
-/** A guard covers all below its path, whatever the conditions. In the source it does not, so the path says "open". */
-function exceptionsOf(route: Route, routes: Route[], guarded: Route[], { report }: Output): Fields {
+/** A guard covers all below its path, whatever the conditions. In the source it does not, so the path says "open".
+ * Adds the route to bypassing if its changed path may lead past a guard. */
+function exceptionsOf(route: Route, routes: Route[], guarded: Route[], bypassing: Set<Route>, { report }: Output): Fields {
     const exceptions: Fields = {};
     const tags = new Set<string>(guarded.includes(route) && coversMore(route, routes) ? [SOURCE_TAG] : []);
-    if (mayBeBypassed(route, routes)) tags.add(SOURCE_TAG);
     for (const other of guarded) {
         const blocks = rejects(other.handling) && other.pattern.text !== "/**" && other.pattern !== route.pattern;
         const isBelow = mayLieBelow(route, other);
@@ -175,7 +160,7 @@ function exceptionsOf(route: Route, routes: Route[], guarded: Route[], { report 
             (name) => other.settings[name] && identity(other.settings[name]) !== identity(route.settings[name]),
         );
         if (differing.length > 0 && mayReach(route, other)) {
-            tags.add("accept:path_bypass").add(SOURCE_TAG);
+            bypassing.add(route);
             report.note(route.handling.at, `this path may reach what ${other.pattern.text} guards, as in the source: check that`);
         }
         for (const name of route.pattern === other.pattern || isBelow ? differing : []) {
@@ -184,6 +169,7 @@ function exceptionsOf(route: Route, routes: Route[], guarded: Route[], { report 
             else if (name === "access") tags.add("accept:access_replaced");
         }
     }
+    if (bypassing.has(route)) tags.add(SOURCE_TAG);
     return { ...exceptions, tags: listed([...tags]) };
 }
 
@@ -228,7 +214,7 @@ function withOwnHeaders({ settings }: Route, wider: Route[], shared: Fields): Fi
 
 function entryOf(route: Route, routes: Route[], shared: Fields, exceptions: Fields): Fields {
     const wider = routes.filter((other) => other.pattern !== route.pattern && mayLieBelow(route, other));
-    const settings = { ...withOwnHeaders(route, wider, shared), ...(inheritsUsers(route, routes) && { auth: undefined }) };
+    const settings = withOwnHeaders(route, wider, shared);
     return present({ ...route.match, ...settings, ...endsOf(route, wider, shared), ...exceptions })!;
 }
 
@@ -237,13 +223,13 @@ function hasGuard(entry: Fields): boolean {
     return GUARDS.some((name) => settings[name]) || [403, 404].includes(statusIn(settings.respond) as number);
 }
 
-/** Returns the site's tags. A path repeats the source if it has other tags, or a guard: those without it are the user's. */
-function hoistSourceTag(entries: Fields[]): string[] | undefined {
+/** Returns the site's tags. A path repeats the source if it has other tags, a guard or a way around one: those without it are the user's. */
+function hoistSourceTag(entries: Fields[], bypassing: Fields[]): string[] | undefined {
     const tagsOf = (entry: Fields): string[] => (entry.tags ?? []) as string[];
     if (!entries.some((entry) => tagsOf(entry).includes(SOURCE_TAG))) return undefined;
     for (const entry of entries) {
         const own = tagsOf(entry).filter((tag) => tag !== SOURCE_TAG);
-        entry.tags = own.length > 0 || hasGuard(entry) ? [...own, SOURCE_TAG] : undefined;
+        entry.tags = own.length > 0 || hasGuard(entry) || bypassing.includes(entry) ? [...own, SOURCE_TAG] : undefined;
     }
     return [SOURCE_TAG];
 }
@@ -316,12 +302,15 @@ export function siteBody(
     const body: Fields = { ...site.fields, ...withHeaders(shared) };
     const guarded = routes.filter((route) => isGuarded(route.handling));
     const byPath = groupBy(routes, (route) => route.pattern.text);
+    const bypassing = new Set(routes.flatMap((route) => waysAround(route, routes)));
     const entry = (route: Route): Fields => {
-        const fields = entryOf(route, routes, shared, exceptionsOf(route, routes, guarded, output));
+        const fields = entryOf(route, routes, shared, exceptionsOf(route, routes, guarded, bypassing, output));
         return indirect.has(route) ? withIndirectResponse(fields) : fields;
     };
-    const paths = new Map([...byPath].map(([path, same]) => [path, same.map(entry)]));
-    body.tags = hoistSourceTag([...paths.values()].flat());
+    const entryFor = new Map(routes.map((route) => [route, entry(route)]));
+    const entriesOf = (list: Route[]): Fields[] => list.map((route) => entryFor.get(route)!);
+    const paths = new Map([...byPath].map(([path, same]) => [path, entriesOf(same)]));
+    body.tags = hoistSourceTag(entriesOf(routes), entriesOf([...bypassing]));
     const names = joinSubtrees(paths, routes);
     for (const [path, entries] of paths) {
         const [key, note] = [names.get(path) ?? path, noteOf(byPath.get(path)!)];

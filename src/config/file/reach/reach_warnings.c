@@ -8,6 +8,7 @@
 #include "config/file/sites/site_members.h"
 #include "config/model/model_listener.h"
 #include "config/model/policies/identity_headers.h"
+#include "config/routing/guard_source.h"
 #include "config/routing/path_pattern.h"
 #include "config/routing/path_sets.h"
 #include "core/codec/ip_address.h"
@@ -134,11 +135,14 @@ static bool wants_bypass(void *user, const struct reach_bypass *b)
 {
     const struct job *j = user;
     char key[TEXT_SIZE];
+    const bool is_chosen = b->lack.is_disabled &&
+                           !guard_source_decides(b->open.request.route->settings.route,
+                                                 &b->guarded.request.route->settings.route->tags);
     return !reach_map_is_accepted(b->open.request.route) && !b->open.target->is_fallback &&
            !b->guarded.target->is_fallback && !b->open.target->is_indirect &&
            !is_public_part(j, b) &&
            json_object_get(j->reported, target_key(b->open.target, key)) == NULL &&
-           (b->lack.is_disabled || !are_neighbors(j, &b->guarded.request, &b->open.request));
+           (is_chosen || !are_neighbors(j, &b->guarded.request, &b->open.request));
 }
 
 static const char *fix_of(const struct reach_bypass *b, char out[TEXT_SIZE])

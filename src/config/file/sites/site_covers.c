@@ -195,18 +195,19 @@ static bool have_same_source(const struct site_tree *t, const struct site_tree_p
     return source != NULL && site_block_has_tag(&guarded->block, source);
 }
 
-bool site_covers_is_imported(const struct site_tree *t, const struct site_tree_path *guarded)
+const char *site_covers_source(const struct site_tree *t, const struct site_tree_path *p)
 {
-    return have_same_source(t, guarded, guarded);
+    const char *source = source_of(t, p->origin);
+    return p->origin != NULL && source != NULL && site_block_has_tag(&p->origin->block, source)
+               ? source
+               : NULL;
 }
 
-static bool is_open(const struct site_tree *t, const struct site_tree_path *own,
-                    const struct site_tree_path *guarded)
+static bool is_open(const struct site_tree_path *own, const struct site_tree_path *guarded)
 {
     const json_t *clients = fields_member(site_block_value(&own->block, "when"), "clients");
     const json_t *theirs = fields_member(site_block_value(&guarded->block, "when"), "clients");
-    return (site_block_has_tag(&own->block, RESTRICTIONS_BYPASS_TAG) &&
-            (source_of(t, own) == NULL || !path_cover_is_wider(own->pattern, guarded->pattern))) ||
+    return site_block_has_tag(&own->block, RESTRICTIONS_BYPASS_TAG) ||
            (site_block_has_tag(&own->block, "public") &&
             !site_block_has_tag(&guarded->block, "public") &&
             !path_cover_is_wider(own->pattern, guarded->pattern)) ||
@@ -230,7 +231,7 @@ unsigned site_covers_reach(const struct site_tree *t, const struct site_tree_pat
         return 0;
     if (own == NULL || own == guarded)
         return own == NULL ? q->claims : 0;
-    if (is_open(t, own, guarded) || is_other_entry(own, guarded))
+    if (is_open(own, guarded) || is_other_entry(own, guarded))
         return 0;
     return site_tree_are_siblings(own, guarded) &&
                    site_block_responds_by(&guarded->block, "respond")

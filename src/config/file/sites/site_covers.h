@@ -19,8 +19,9 @@ void site_covers_add(struct site_tree *t);
 /* Returns true if the pattern of p lies within that of a guarded path or cover, or below it. */
 bool site_covers_contains(const struct site_tree_path *guarded, const struct site_tree_path *p);
 
-/* Returns true if a written path itself has the tag of a translator. */
-bool site_covers_is_imported(const struct site_tree *t, const struct site_tree_path *guarded);
+/* Returns the tag of the translator that has written the path, or NULL. The site's tag does not
+ * count, because the user's paths inherit it. */
+const char *site_covers_source(const struct site_tree *t, const struct site_tree_path *p);
 
 /* Returns the claims of q that reach a path which q is not above, or that reach it because q is a
  * cover. own is the written path that gets the requests, or NULL. */

@@ -2,6 +2,7 @@
 
 #include "config/file/sites/site_chain.h"
 #include "config/file/sites/site_checks.h"
+#include "config/file/sites/site_covers.h"
 #include "config/file/sites/site_inherit.h"
 #include "core/codec/json/json_access.h"
 
@@ -44,11 +45,28 @@ bool site_guards_is_alternative(json_t *conditional, json_t *other)
 
 /* --- another path to the same resource --- */
 
-static bool lacks_guard(const struct site_tree_path *guarded, const struct site_tree_path *p,
-                        const char *name, struct site_guards_lack *ret)
+/* Returns true if that translator has written each part of a path's guard. */
+static bool is_of_source(const struct site_tree_path *guarded, const char *name, const char *source)
 {
+    for (size_t i = 0; i < guarded->levels.n; i++) {
+        const struct site_block_setting *s = site_chain_at(guarded, i, name);
+        if (s != NULL && json_is_object(s->value) &&
+            !site_block_has_tag(guarded->levels.v[i].block, source))
+            return false;
+    }
+    return true;
+}
+
+/* A translator has decided about its own guards, and about no others. */
+static bool lacks_guard(const struct site_tree *t, const struct site_tree_path *guarded,
+                        const struct site_tree_path *p, const char *name,
+                        struct site_guards_lack *ret)
+{
+    const char *source = site_covers_source(t, p);
+    if (source != NULL && is_of_source(guarded, name, source))
+        return false;
     json_t *given = site_guards_policy(p->route, name);
-    const bool is_chosen = site_block_find(&p->origin->block, name) != NULL &&
+    const bool is_chosen = source == NULL && site_block_find(&p->origin->block, name) != NULL &&
                            !json_is_true(site_output_member(given, "optional", NULL));
     ret->setting = name;
     return lacks_policy((struct restrictions_query){.policy = name, .inherits_false = !is_chosen},
@@ -90,8 +108,8 @@ bool site_guards_find_lack(const struct site_tree *t, const struct site_tree_pat
                            const struct site_tree_path *other, struct site_guards_lack *ret)
 {
     const bool lacks = lacks_module(other, json_object_get(guarded->route, "guards"), ret) ||
-                       lacks_guard(guarded, other, "access", ret) ||
-                       lacks_guard(guarded, other, "auth", ret);
+                       lacks_guard(t, guarded, other, "access", ret) ||
+                       lacks_guard(t, guarded, other, "auth", ret);
     return lacks && !site_guards_is_exempt(t, other);
 }
 
@@ -100,7 +118,7 @@ json_t *site_guards_advice(const struct site_tree *t, const struct site_tree_pat
 {
     if (p == t->v[t->n - 1])
         return json_string("accept this with /**: {tags: [accept:path_bypass]}");
-    if (site_block_find(&p->origin->block, setting) != NULL)
+    if (site_block_find(&p->origin->block, setting) != NULL || site_covers_source(t, p) != NULL)
         return json_sprintf("repeat that %s here, or accept this with tags: [accept:path_bypass]",
                             setting);
     return json_sprintf("set %s here (false opens it)", setting);

@@ -483,6 +483,14 @@ static void report_denial(const struct site_tree *t, const struct denial *d,
     json_decref(fix);
 }
 
+/* The source of both has the same way around the denial. */
+static bool is_imported_with(const struct site_tree *t, const struct site_tree_path *p,
+                             const struct site_tree_path *denying)
+{
+    const char *source = site_covers_source(t, p);
+    return source != NULL && site_block_has_tag(&denying->block, source);
+}
+
 /* Returns true after a problem. A path that leads only to denied ones names them on purpose, as the
  * rewrite to a front controller does. */
 static bool check_denial(struct site_tree *t, const struct denial *d, struct use *other)
@@ -490,7 +498,8 @@ static bool check_denial(struct site_tree *t, const struct denial *d, struct use
     if (json_equal(d->use->target, other->target) == 0 || compare_mappings(d->use, other) == 0 ||
         other->is_fallback || other->path->kind != SITE_TREE_WRITTEN ||
         !may_overlap(d->image, own_image(other)) || site_guards_is_exempt(t, other->path) ||
-        !site_tree_may_compare(t) || path_sets_contains(d->image, other->image))
+        is_imported_with(t, other->path, d->path) || !site_tree_may_compare(t) ||
+        path_sets_contains(d->image, other->image))
         return false;
     struct path_sets_query q = {.v = {d->image, other->image}, .n = 2, .matching = 2};
     subtract(t, other, &q);
@@ -526,14 +535,12 @@ static bool check_denied_path(struct uses *all, const struct site_tree_path *p)
     return has_failed;
 }
 
-/* The source of an imported denial has the same ways around it. */
 static void check_denials(struct uses *all)
 {
     for (size_t i = 0; i < all->tree->n; i++) {
         const struct site_tree_path *p = all->tree->v[i];
         if (p->kind == SITE_TREE_WRITTEN && (p->claims & SITE_TREE_RESPOND) != 0 &&
-            p->coverage != NULL && strcmp(p->text, "/") != 0 &&
-            !site_covers_is_imported(all->tree, p) && check_denied_path(all, p))
+            p->coverage != NULL && strcmp(p->text, "/") != 0 && check_denied_path(all, p))
             return;
     }
 }

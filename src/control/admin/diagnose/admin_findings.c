@@ -176,8 +176,7 @@ static void adapt_to_source(json_t *finding)
             json_put(finding, "hint", json_string(docker_hint != NULL ? docker_hint : hints[i][1]));
         }
     }
-    if (str_eq(check, STR("route_open")) ||
-        str_ends(json_text_member(finding, "message"), STR("(guard gap path_bypass)")))
+    if (str_eq(check, STR("route_open")))
         findings_set_severity(finding, FINDINGS_INFO);
 }
 

@@ -10,6 +10,10 @@ struct store;
 /* A check of state/change/gaps/gap_check.h: the route gets 403 for one of its own patterns. */
 bool closed_routes_check(struct gap_check *c);
 
+/* Another check: the route reaches a resource of that route of the scope under another path, and
+ * lacks its guard. Sets *is_closed if such requests get 403. */
+bool closed_routes_check_rewrite(struct gap_check *c, size_t guarded, bool *is_closed);
+
 /* UNTIL 0.4: logs an error for each stored route that 0.3.0 serves, and that gets 403 for any request.
  * Returns false if there is one. */
 bool closed_routes_check_upgrade(struct store *store) __attribute__((warn_unused_result));

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "config/model/model_listener.h"
+#include "config/routing/guard_rewrite.h"
 #include "config/routing/path_overlap.h"
 #include "config/routing/path_pattern.h"
 #include "core/codec/http/http_head.h"
@@ -303,6 +304,11 @@ bool gap_probe_rewritten(struct gap_probe *p)
                            targets) ||
         !gap_target_may_meet(targets))
         return false;
+    const struct model_route *guarded = p->scope->v[p->guarded].model;
+    const struct model_route *other = p->scope->v[p->other].model;
+    p->is_closed = guard_rewrite_is_checked(&targets[1], &targets[0]) &&
+                   gap_scope_target(p->scope, guarded) == guarded &&
+                   gap_scope_target(p->scope, other) == other;
     const bool meet = begin(&s, p, OF_BOTH);
     memcpy(s.targets, targets, sizeof(targets));
     s.method_count = s.method_count < 2 ? s.method_count : 2;

@@ -17,6 +17,7 @@ struct gap_probe {
     char request[GAP_PROBE_TEXT_SIZE]; /* "GET app.example.com/admin/upload" */
     char path[GAP_PROBE_TEXT_SIZE];    /* the guarded route's path for the same resource */
     char lack[GUARD_COVER_TEXT_SIZE];  /* guard_cover_describe() */
+    bool is_closed;                    /* workers reject the rewritten request */
 };
 
 /* Returns true if each sample for one pattern of the other route gets 403. The guarded route selects

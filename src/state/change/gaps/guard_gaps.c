@@ -11,12 +11,11 @@
 #include "config/model/policies/restrictions.h"
 #include "config/model/routes/backends.h"
 #include "config/model/services/service_upstream.h"
-#include "config/routing/guard_claim.h"
+#include "config/routing/guard_rewrite.h"
 #include "core/base/container.h"
 #include "core/codec/json/json_access.h"
 #include "core/codec/url_path.h"
 #include "state/change/gaps/closed_routes.h"
-#include "state/change/gaps/gap_probe.h"
 #include "state/change/gaps/passed_headers.h"
 
 enum { TEXT_SIZE = GAP_CHECK_TEXT_SIZE + 64 };
@@ -58,40 +57,15 @@ static bool is_limiting(const json_t *quota)
 
 /* --- a guard does not run, or admits everyone --- */
 
-/* Guards cover the paths of requests, not those that stripPath or a rewrite makes of them. */
-static bool find_rewrite(struct gap_check *c, bool only_of_site)
-{
-    char what[RESTRICTIONS_TEXT_SIZE];
-    for (size_t i = 0; i < c->guards.n && !gap_check_is_public(c->route); i++) {
-        const struct model_route *guarded = c->scope->v[c->guards.v[i]].model;
-        struct gap_probe p = {c->scope, c->guards.v[i], .other = c->index};
-        if (only_of_site && !guard_claim_is_beside_site(c->route, guarded))
-            continue;
-        const struct restrictions_lack lack = restrictions_lacking(
-            &(struct restrictions_query){.a.route = guarded, .b = c->settings});
-        if (lack.policy == NULL ||
-            (lack.is_replaced &&
-             restrictions_accepts(&c->route->tags, restrictions_gap(lack.policy))) ||
-            !gap_probe_rewritten(&p))
-            continue;
-        return gap_check_found(c, "paths",
-                               "%s reaches %s of route %s/%s without its %s; repeat that here, or "
-                               "add the tag " RESTRICTIONS_BYPASS_TAG " if this is intended",
-                               p.request, p.path, guarded->ns, guarded->name,
-                               restrictions_describe(lack, what));
-    }
-    return false;
-}
-
+/* Only for a second host, or a route that was stored before the guard. A write rejects the others. */
 static bool path_bypass(struct gap_check *c)
 {
-    return find_rewrite(c, false);
-}
-
-/* The site would reject such a path too. */
-static bool bypasses_site(struct gap_check *c)
-{
-    return !restrictions_accepts(&c->route->tags, "path_bypass") && find_rewrite(c, true);
+    bool is_closed = false;
+    for (size_t i = 0; i < c->guards.n; i++) {
+        if (closed_routes_check_rewrite(c, c->guards.v[i], &is_closed))
+            return true;
+    }
+    return false;
 }
 
 static bool exchanges_tokens(const struct gap_check *c)
@@ -480,18 +454,41 @@ void guard_gaps_check_routes(struct gap_scope *s, guard_gaps_fn fn, void *user)
     }
 }
 
+static bool is_written(const struct gap_scope *s, size_t index)
+{
+    return (s->v[index].inputs & GAP_SCOPE_RESOURCE) != 0;
+}
+
+/* Returns the written route that is at fault for a way around a guard, or NULL. A new guard is
+ * accepted if it closes that way. */
+static const struct gap_scope_route *find_way_around(struct gap_check *c)
+{
+    const struct gap_scope *s = c->scope;
+    for (size_t i = 0; i < c->guards.n; i++) {
+        const size_t guarded = c->guards.v[i];
+        const size_t written = is_written(s, c->index) ? c->index : guarded;
+        bool is_closed = false;
+        if (is_written(s, written) && guard_rewrite_shares_host(c->route, s->v[guarded].model) &&
+            closed_routes_check_rewrite(c, guarded, &is_closed) &&
+            (written == c->index || !is_closed))
+            return &s->v[written];
+    }
+    return NULL;
+}
+
 void guard_gaps_check_written(struct gap_scope *s, guard_gaps_fn fn, void *user)
 {
     bool goes_on = true;
     for (size_t i = 0; goes_on && i < s->n; i++) {
-        if ((s->v[i].inputs & GAP_SCOPE_RESOURCE) == 0)
-            continue;
         struct gap_check c = check_of(s, i);
-        struct guard_gaps_finding f = finding_of(&s->v[i]);
-        const bool is_wrong = closed_routes_check(&c) || bypasses_site(&c);
-        f.field = c.field;
-        f.text = c.text;
-        goes_on = !is_wrong || fn(user, &f);
+        const struct gap_scope_route *wrong =
+            is_written(s, i) && closed_routes_check(&c) ? &s->v[i] : find_way_around(&c);
+        if (wrong != NULL) {
+            struct guard_gaps_finding f = finding_of(wrong);
+            f.field = c.field;
+            f.text = c.text;
+            goes_on = fn(user, &f);
+        }
         vec_finish(&c.guards);
     }
 }

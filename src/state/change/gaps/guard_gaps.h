@@ -19,8 +19,8 @@ typedef bool (*guard_gaps_fn)(void *user, const struct guard_gaps_finding *f);
 /* Runs the checks of the scope's routes that read a changed input. */
 void guard_gaps_check_routes(struct gap_scope *s, guard_gaps_fn fn, void *user);
 
-/* Reports only the written routes that get 403 for one of their own patterns, or whose rewrite leads
- * past a guard of their host's site. The texts name no gap. */
+/* Reports only the written routes that get 403 for one of their own patterns, or that make a way
+ * around a guard of their host. The texts name no gap. */
 void guard_gaps_check_written(struct gap_scope *s, guard_gaps_fn fn, void *user);
 
 /* Checks a namespace or a service. Other kinds have no gaps of their own. */

@@ -1,0 +1,188 @@
+#include "proxy/request/proxy_rewritten.h"
+
+#include <string.h>
+
+#include "config/model/services/service_url.h"
+#include "config/routing/guard_rewrite.h"
+#include "config/routing/guard_source.h"
+#include "config/routing/path_ambiguity.h"
+#include "config/routing/path_readings.h"
+#include "core/codec/json/json.h"
+#include "proxy/catalog/catalog_backends.h"
+#include "proxy/catalog/catalog_lookup.h"
+#include "proxy/catalog/catalog_route.h"
+#include "proxy/catalog/catalog_service.h"
+#include "proxy/request/proxy_request.h"
+
+enum { URLS_COMPARED = 8 };
+
+/* One target of the request's route. */
+struct check {
+    const struct proxy_request *r;
+    struct guard_settings own;
+    struct backends_entry entry;
+    struct route_target target;
+    struct router_request request; /* with the new path */
+    struct guard_cover found;
+    bool is_near;
+};
+
+/* Entry 0 is the route's own service, and its backends follow. */
+static struct backends_entry entry_at(const struct model_route *r, size_t i)
+{
+    return i > 0 ? backends_at(r, i - 1) : (struct backends_entry){.service = r->service};
+}
+
+/* --- the same upstream or folder --- */
+
+static const struct catalog_service *service_of(const struct check *c, struct guard_settings s,
+                                                struct backends_entry entry)
+{
+    return entry.service != NULL && entry.service[0] != '\0'
+               ? catalog_backends_resolve(c->r->proxy->catalog, s.route->ns, entry.service).service
+               : NULL;
+}
+
+static bool share_url(const struct model_strings *a, const struct model_strings *b)
+{
+    char keys[2][SERVICE_URL_ENDPOINT_SIZE];
+    for (size_t i = 0; i < a->n && i < URLS_COMPARED; i++) {
+        const struct str base = service_url_endpoint(str_of(a->v[i]), keys[0]);
+        for (size_t k = 0; k < b->n && k < URLS_COMPARED; k++) {
+            if (str_eq(base, service_url_endpoint(str_of(b->v[k]), keys[1])) &&
+                strcmp(keys[0], keys[1]) == 0)
+                return true;
+        }
+    }
+    return false;
+}
+
+static bool shares_target(const struct check *c, struct guard_settings guarded)
+{
+    const struct catalog_service *own = service_of(c, c->own, c->entry);
+    const bool shares_folder = json_equal(guard_settings_section(c->own, "static.root"),
+                                          guard_settings_section(guarded, "static.root")) != 0;
+    for (size_t i = 0; i <= backends_count(guarded.route); i++) {
+        const struct backends_entry entry = entry_at(guarded.route, i);
+        const struct route_target target = route_target_of(guarded, entry, NULL);
+        const struct catalog_service *other = service_of(c, guarded, entry);
+        if (guard_rewrite_is_checked(&c->target, &target) &&
+            (shares_folder ||
+             (own != NULL && other != NULL &&
+              (own == other || share_url(&own->model->urls, &other->model->urls)))))
+            return true;
+    }
+    return false;
+}
+
+/* --- the new path --- */
+
+static bool is_bypassed(struct check *c, void *target)
+{
+    const struct guard_settings guarded = catalog_route_settings(target);
+    if (target == c->r->route || !guard_rewrite_shares_host(c->own.route, guarded.route) ||
+        !shares_target(c, guarded))
+        return false;
+    c->found.guarded = target;
+    c->found.lack = guard_rewrite_lacking(c->own, guarded.route);
+    return c->found.lack.policy != NULL;
+}
+
+static bool covers(struct path_ambiguity *a, void *other)
+{
+    return !is_bypassed(a->user, other);
+}
+
+/* The route that would serve the new path may lack a guard of that path itself. */
+static enum router_result check_path(struct check *c)
+{
+    struct router_match m __attribute__((uninitialized));
+    const struct router *router = c->r->ns->router;
+    const enum router_result match = router_select(router, &c->request, &m);
+    if (match == ROUTER_TOO_COMPLEX || (match == ROUTER_FOUND && is_bypassed(c, m.target)))
+        return match;
+    if (match != ROUTER_FOUND) {
+        m.target = c->r->route;
+        m.pattern = NULL;
+        m.param_count = 0;
+    }
+    struct guard_cover cover = catalog_route_cover(m.target, router);
+    const enum router_result result = guard_cover_check(&cover, &c->request, m.pattern);
+    if (result == ROUTER_TOO_COMPLEX ||
+        (result == ROUTER_FOUND && cover.guarded != NULL && is_bypassed(c, cover.guarded)))
+        return result;
+    cover = catalog_route_cover(c->r->route, router);
+    struct path_ambiguity a = {.router = router,
+                               .request = &c->request,
+                               .target = c->r->route,
+                               .options = PATH_AMBIGUITY_ALL,
+                               .covers = covers,
+                               .cover = &cover,
+                               .user = c};
+    const enum router_result spelled = path_ambiguity_check(&a, &m, c->own);
+    return spelled == ROUTER_FOUND && !is_bypassed(c, a.bypassed) ? ROUTER_NO_PATH : spelled;
+}
+
+static bool on_mark(void *user, const struct guarded_paths_mark *mark)
+{
+    struct check *c = user;
+    const struct guard_settings other =
+        catalog_route_settings(router_resolve(c->r->ns->router, mark->target));
+    c->is_near = mark->cover != NULL && other.route != c->own.route &&
+                 !guard_source_decides(c->own.route, &other.route->tags) &&
+                 !guard_settings_cover(c->own, other);
+    return !c->is_near;
+}
+
+static enum router_result find_mark(void *user, const struct guarded_paths *g, struct str suffix)
+{
+    struct check *c = user;
+    (void)suffix;
+    (void)guarded_paths_each_above(g, c->request.path, on_mark, c);
+    return c->is_near ? ROUTER_FOUND : ROUTER_NO_PATH;
+}
+
+static enum router_result check_target(struct check *c, const struct router_request *request,
+                                       const struct router_match *m)
+{
+    struct buf path;
+    enum router_result result = ROUTER_TOO_COMPLEX;
+    buf_init(&path, 4 * (request->path.len + ROUTE_TARGET_PATH_MAX));
+    if (route_target_path(&c->target, request->path, m, STR(""), &path)) {
+        c->request = *request;
+        c->request.path = path.len > 0 ? buf_str(&path) : STR("/");
+        result = path_readings_is_plain(c->request.path)
+                     ? router_each_guarded(c->r->ns->router, request->head, find_mark, c)
+                     : ROUTER_FOUND;
+    }
+    if (result == ROUTER_FOUND)
+        result = check_path(c);
+    buf_finish(&path);
+    return result;
+}
+
+enum router_result proxy_rewritten_check(const struct proxy_request *r,
+                                         const struct router_request *request,
+                                         const struct router_match *m,
+                                         char why[GUARD_COVER_TEXT_SIZE])
+{
+    const struct guard_settings own = catalog_route_settings(r->route);
+    for (size_t i = 0; i <= backends_count(own.route); i++) {
+        struct check c = {r, own, .entry = entry_at(own.route, i)};
+        c.target = route_target_of(own, c.entry, NULL);
+        const enum router_result result = c.target.strips || c.target.rewrite != NULL
+                                              ? check_target(&c, request, m)
+                                              : ROUTER_NO_PATH;
+        if (result == ROUTER_FOUND) {
+            struct guard_cover cover = catalog_route_cover(r->route, r->ns->router);
+            cover.guarded = c.found.guarded;
+            cover.lack = c.found.lack;
+            cover.fix =
+                (struct guard_claim_fix){.text = "add the tag " RESTRICTIONS_BYPASS_TAG " to"};
+            (void)guard_cover_describe(&cover, why);
+        }
+        if (result != ROUTER_NO_PATH)
+            return result;
+    }
+    return ROUTER_NO_PATH;
+}
