@@ -23,7 +23,7 @@ const CASES: Record<string, (i: number) => object> = {
     'stripPath': (i) => ({ paths: [`/s${i}/**`], stripPath: true, service: 'other' }),
     'rewrite': (i) => ({ paths: [`/w${i}/**`], policies: { rewrite: { prefix: `/v2/w${i}` } } }),
     'guarded among rewrites': (i) => ({ paths: [`/h${i}/**`], policies }),
-    'stripPath, with a gap': (i) => ({ paths: [`/t${i}/**`], stripPath: true }),
+    'stripPath, with a gap': (i) => ({ paths: [`/t${i}/**`], hosts: ['second.test'], stripPath: true }),
     'guarded among those, with ten gaps': (i) => ({ paths: [`/k${i}/**`], policies }),
 };
 

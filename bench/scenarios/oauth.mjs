@@ -31,7 +31,7 @@ export async function run({ dir, upstream, wanted }) {
     });
     await once(provider.listen(0, '127.0.0.1').unref(), 'listening');
     const { gateway, ...side } = await startGateway(join(dir, 'dgate-oauth'), upstream);
-    const route = (name, policies) => gateway.put('route', { name, paths: [`/${name}/**`], methods: ['*'], service: 'up', stripPath: true, policies });
+    const route = (name, policies) => gateway.put('route', { name, paths: [`/${name}/**`], methods: ['*'], service: 'up', stripPath: true, tags: ['public'], policies });
     await gateway.put('secret', { name: 'client', data: 'the client secret' });
     await route('oauth-none', {});
     for (const name of names.filter(wanted)) {

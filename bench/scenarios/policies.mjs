@@ -60,7 +60,7 @@ async function startIssuer() {
 
 async function measureAuth({ gateway, ...side }, wanted) {
     const issuer = await startIssuer();
-    const route = (name, policies) => gateway.put('route', { name, paths: [`/${name}/**`], methods: ['*'], service: 'up', stripPath: true, policies });
+    const route = (name, policies) => gateway.put('route', { name, paths: [`/${name}/**`], methods: ['*'], service: 'up', stripPath: true, tags: ['public'], policies });
     await gateway.put('secret', { name: 'bench', data: SECRET });
     await gateway.put('collection', { name: 'callers', visibility: 'private' });
     const made = await gateway.admin('POST', '/api/v1/credential', { collection: 'callers', caller: 'ada' });
@@ -114,7 +114,7 @@ async function measureCrowds(name, what, issue, dir, upstream) {
         const file = join(dir, `${name}-${crowd.name}.requests`);
         const side = await startGateway(join(dir, `${name}-${crowd.name}`), upstream, crowd.name);
         const [auth, headers] = await issue(side.gateway, crowd.users, issuer);
-        await apply(side.gateway, { routes: list(crowd.routes, (i) => ({ name: `r${i}`, paths: [`/r${i}/**`], methods: ['*'], service: 'up', stripPath: true, policies: { auth } })) });
+        await apply(side.gateway, { routes: list(crowd.routes, (i) => ({ name: `r${i}`, paths: [`/r${i}/**`], methods: ['*'], service: 'up', stripPath: true, tags: ['public'], policies: { auth } })) });
         writeFileSync(file, headers.map((header) => `/r${Math.floor(Math.random() * crowd.routes)}/small\t${header}`).join('\n'));
         sides.push({ ...side, url: `${side.url}#${file}` });
     }
@@ -125,7 +125,7 @@ async function measureCrowds(name, what, issue, dir, upstream) {
 }
 
 async function measureResponses(dgate, nginx, wanted) {
-    const route = (name, policies) => dgate.gateway.put('route', { name, paths: [`/${name}/**`], methods: ['*'], service: 'up', stripPath: true, policies });
+    const route = (name, policies) => dgate.gateway.put('route', { name, paths: [`/${name}/**`], methods: ['*'], service: 'up', stripPath: true, tags: ['public'], policies });
     await route('kept', { cache: {} });
     for (const s of RESPONSES.filter((s) => wanted(s.name))) {
         const sides = [dgate, nginx].map((side) => ({ ...side, url: side.url + s.path }));
@@ -136,7 +136,7 @@ async function measureResponses(dgate, nginx, wanted) {
 
 async function measureCompressedHits({ gateway, ...side }) {
     const policies = { compressed: { cache: {}, compress: {} }, uncompressed: { cache: {} } };
-    for (const name of Object.keys(policies)) await gateway.put('route', { name, paths: [`/${name}/**`], methods: ['*'], service: 'up', stripPath: true, policies: policies[name] });
+    for (const name of Object.keys(policies)) await gateway.put('route', { name, paths: [`/${name}/**`], methods: ['*'], service: 'up', stripPath: true, tags: ['public'], policies: policies[name] });
     const sides = Object.keys(policies).map((name) => ({ ...side, name, url: `${side.url}/${name}/lists` }));
     addLoad('policy-cache-gzip', 'cached JSON of 100 KB with gzip', await compare(sides, { args: ['-H', 'Accept-Encoding: gzip'] }, 'uncompressed'), 1);
 }

@@ -231,6 +231,8 @@ export class World {
         for (const feature of features) FEATURES[feature].add(resource, r, this);
         if (slot.isInner) replaceOuterGuards(resource);
         Object.assign(resource, fields);
+        // Slots strip their paths and share upstreams. If all routes have this tag, it opens no guard of a path.
+        resource.tags = [...new Set([...resource.tags ?? [], 'public'])];
         for (const feature of features) resource = await FEATURES[feature].convert?.(resource) ?? resource;
         this.#writing.add(name);
         if (await this.put(`route/${name}`, resource)) this.routes.set(name, { name, resource, features });

@@ -80,7 +80,7 @@ const chain = (sources, route) => ({
 const guarded = (status, g = GUARD) => chain({ g, m: responding(status) }, { service: '' });
 const IMPORTER = 'import * as m from "./m"; export const requestHandler = () => m.requestHandler();';
 const OTHER = { name: 'other', paths: ['/other'], methods: ['GET'], service: 's' };
-const beside = (prefix) => ({ routes: [{ ...OTHER, name: 'guard', paths: ['/g/**'], policies: ALLOW }, { ...OTHER, paths: ['/other/**'], policies: { rewrite: { path: `${prefix}/{*}` } } }] });
+const beside = (prefix) => ({ routes: [{ ...OTHER, name: 'guard', paths: ['/g/**'], policies: ALLOW }, { ...OTHER, hosts: ['second.test'], paths: ['/other/**'], policies: { rewrite: { path: `${prefix}/{*}` } } }] });
 const secret = (data) => ({ secrets: [{ name: 'key', data }] });
 const LATER = { meanwhile: (gateway) => cli(gateway.adminUrl, 'service patch s tags=later') };
 const SHORT = { duration: '10s' };

@@ -131,6 +131,7 @@ test("a program's other path leads to no file that another route guards", async 
         assert.equal((await gateway.proxy(`${path}/en/${file}`)).status, status, file);
     }
     assert.equal((await gateway.proxy(`${path}/en//large.txt`)).headers.location, `${path}/en/large.txt`);
+    await gateway.admin('DELETE', '/api/v1/route/closed'); // later routes serve the same folder
 });
 
 test('programs nest deeper than subrequests may, and an earlier handler stays first', async () => {

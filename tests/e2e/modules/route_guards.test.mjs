@@ -38,7 +38,7 @@ before(async () => {
     gateway = await new Gateway({ workers: 1, proxy: { static_dirs: [`*:${root}`] } }).start();
     await gateway.put('service', { name: 'up', urls: [`http://127.0.0.1:${upstream.address().port}`] });
     await gateway.put('collection', { name: 'keys', visibility: 'private' });
-    await gateway.put('route', { name: 'tool', paths: ['/tool'], methods: ['GET'], service: 'up' });
+    await gateway.put('route', { name: 'tool', tags: ['public'], paths: ['/tool'], methods: ['GET'], service: 'up' });
     pass = { 'X-Pass': '1', 'X-Api-Key': (await gateway.admin('POST', '/api/v1/credential', { collection: 'keys', caller: 'ann' })).json.data.key };
     for (const [name, source] of Object.entries(MODULES)) await gateway.module(name, source);
 });
@@ -48,7 +48,8 @@ after(async () => {
     rmSync(root, { recursive: true });
 });
 
-const put = (name, fields) => gateway.admin('PUT', '/api/v1/route', { name, paths: [`/${name}/**`], methods: ['*'], ...fields });
+// Routes strip their paths and share an upstream. If all have this tag, it opens no guard of a path.
+const put = (name, fields) => gateway.admin('PUT', '/api/v1/route', { name, paths: [`/${name}/**`], methods: ['*'], tags: ['public'], ...fields });
 const get = async (path) => (await gateway.admin('GET', `/api/v1/${path}`)).json.data;
 const admitted = (path, options = {}) => gateway.proxy(path, { ...options, headers: { ...pass, ...options.headers } });
 const statuses = async (path) => [(await gateway.proxy(path)).status, (await admitted(path)).status];
@@ -239,7 +240,7 @@ test('a PUT without the field keeps it, and false removes it', async () => {
         assert.equal((await gateway.proxy('/kept')).status, expected);
     }
     for (const guards of [[{ name: 'modifier', options: { header: 'A' } }], true, false]) {
-        const applied = await cli(gateway.adminUrl, ['apply', '-f', '-'], { input: JSON.stringify({ routes: [{ name: 'filed', paths: ['/filed'], service: 'up', guards }] }) });
+        const applied = await cli(gateway.adminUrl, ['apply', '-f', '-'], { input: JSON.stringify({ routes: [{ name: 'filed', tags: ['public'], paths: ['/filed'], service: 'up', guards }] }) });
         assert.equal(applied.status, 0, applied.stderr);
         assert.deepEqual((await get('route/default/filed')).guards ?? false, guards);
     }

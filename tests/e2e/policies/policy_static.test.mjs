@@ -24,7 +24,7 @@ const site = new Site({
 });
 const gateway = new Gateway({ workers: 1, proxy: { static_dirs: [`default:${site.dir}`], listener_ports: LISTENER_PORTS, enable_h2c: true, global_headers: { 'X-Global': 'yes' } } });
 const route = (name, options, more = {}) => gateway.put('route', {
-    name, paths: [`/${name}`, `/${name}/**`], methods: ['*'], stripPath: true, ...more, policies: { static: { root: site.dir, ...options }, ...more.policies },
+    name, paths: [`/${name}`, `/${name}/**`], methods: ['*'], stripPath: true, tags: ['public'], ...more, policies: { static: { root: site.dir, ...options }, ...more.policies },
 });
 const get = (path, headers, method) => gateway.proxy(path, { headers, method });
 const brief = async (...args) => get(...args).then((response) => [response.status, response.text]);

@@ -60,6 +60,7 @@ test('a guard of one name of a page covers the other', async () => {
     assert.equal((await gateway.proxy('/g/report.html')).json.code, 'file_forbidden');
     assert.equal((await gateway.proxy('/g/secret')).headers.location, '/g/secret.html');
     assert.deepEqual(await brief('/g/about.html'), [200, 'about']);
+    await gateway.admin('DELETE', '/api/v1/route/guarded'); // later routes serve the same folder
 });
 
 test('every deep link gets the fallback, but no missing asset', async () => {

@@ -54,7 +54,7 @@ async function identityProviders(t) {
     for (const [name, [policies, response, rule]] of Object.entries(PROVIDERS)) {
         const { url, paths } = await mockApi(t, () => response);
         const target = policies === llm ? {} : { service: 'api' };
-        await gateway.put('route', { name, paths: [`/${name}/**`], methods: ['POST'], stripPath: true, ...target, policies: policies(url) });
+        await gateway.put('route', { name, paths: [`/${name}/**`], methods: ['POST'], stripPath: true, tags: ['public'], ...target, policies: policies(url) });
         const headers = { Authorization: `Bearer ${signToken({ iss: url })}`, 'Content-Type': 'application/json' };
         const options = { method: 'POST', headers, body: '{"model":"m","messages":[]}' };
         rows.push({ name, rule, calls: paths, send: () => gateway.proxy(`/${name}/v1/chat/completions`, options) });

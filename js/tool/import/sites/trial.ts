@@ -54,7 +54,6 @@ export function trialOf({ proxy = {}, sites, namespaces, secrets }: Fields, cred
         return key !== "host" && !standIns.hasUnknown;
     };
     const settings = Object.fromEntries(Object.entries(proxy as Fields).filter(isPortable));
-    if (JSON.stringify(sites).includes('"certFile":')) settings.tls = { ...(settings.tls as Fields), auto_generate: true };
     return JSON.stringify({
         ...(new StandIns(credentials).of({ proxy: settings, namespaces, secrets }) as Fields),
         sites: Object.fromEntries(known),
