@@ -9,7 +9,7 @@ import { fault } from './ledger.mjs';
 // Longer than the timeouts that end what the last requests left running.
 const SETTLE_MS = 60000;
 // The supervisor ends a replaced worker with signal 14 when its time to drain is over.
-const CRASH = /Sanitizer|runtime error: |[Aa]ssertion|forbidden system call|ended with signal (?!14)|restarting it/;
+const CRASH = /Sanitizer|runtime error: |[Aa]ssertion|forbidden system call|crashed with signal|ended with signal (?!14)|restarting it/;
 
 // Waits until problem() returns nothing. Otherwise the invariant is broken.
 export async function eventually(invariant, problem, every = 250) {

@@ -213,7 +213,7 @@ static struct catalog_route *build_route(struct catalog_entry_owner *owner,
     r->canaries = &s->canaries;
     r->identity.of_namespace = &s->identity;
     r->policy_table = c->options.policies;
-    catalog_route_set_namespace(r, s->declared != NULL ? &s->declared->namespace : NULL);
+    catalog_route_set_namespace(r, s->declared);
     catalog_route_follow_domains(r, s->required_mtls_domains > 0);
     ilist_push(&s->built, &r->node);
     catalog_eviction_add(&c->eviction, r);
@@ -459,31 +459,32 @@ static void set_module(struct catalog *c, struct catalog_ns *s, struct str name,
     catalog_slot_set_module(&s->modules, slot, resource);
 }
 
-static bool has_guard_settings(const struct model_resource *ns)
+static bool has_guard_settings(const struct model_namespace *ns)
 {
     static const struct model_route plain;
-    return ns != NULL && guard_settings_any((struct guard_settings){&plain, &ns->namespace});
+    return ns != NULL && guard_settings_any((struct guard_settings){&plain, ns});
 }
 
 /* Takes ownership of r. NULL: the namespace is no longer declared. */
 static void declare(struct catalog *c, struct catalog_ns *s, struct model_resource *r)
 {
-    const struct model_namespace *ns = r != NULL ? &r->namespace : NULL;
+    struct catalog_declaration *declared = catalog_declaration_create(r);
+    const struct model_namespace *ns = catalog_declaration_model(declared);
+    const struct model_namespace *old = catalog_declaration_model(s->declared);
     c->counts[MODEL_NAMESPACE] += r != NULL;
     c->counts[MODEL_NAMESPACE] -= s->declared != NULL;
-    c->guarded_namespaces += has_guard_settings(r);
-    c->guarded_namespaces -= has_guard_settings(s->declared);
+    c->guarded_namespaces += has_guard_settings(ns);
+    c->guarded_namespaces -= has_guard_settings(old);
     ilist_for_each (n, &s->built)
-        catalog_route_set_namespace(container_of(n, struct catalog_route, node), ns);
+        catalog_route_set_namespace(container_of(n, struct catalog_route, node), declared);
     if (ns != NULL)
         catalog_reserved_add(&s->view.reserved, c->options.policies, ns->policies);
-    if (s->declared != NULL)
-        catalog_reserved_remove(&s->view.reserved, c->options.policies,
-                                s->declared->namespace.policies);
+    if (old != NULL)
+        catalog_reserved_remove(&s->view.reserved, c->options.policies, old->policies);
     policy_unref(s->view.policy);
     s->view.policy = policy_create(c->options.policies, ns, NULL);
-    model_destroy(s->declared);
-    s->declared = r;
+    catalog_declaration_unref(s->declared);
+    s->declared = declared;
     if (c->options.on_namespace != NULL)
         c->options.on_namespace(c->options.user);
 }

@@ -66,7 +66,7 @@ const struct model_namespace *catalog_lookup_namespace_model(const struct catalo
                                                              struct str name)
 {
     const struct catalog_ns *s = catalog_state_find_ns(c, name);
-    return s != NULL && s->declared != NULL ? &s->declared->namespace : NULL;
+    return s != NULL ? catalog_declaration_model(s->declared) : NULL;
 }
 
 bool catalog_lookup_owner(const struct catalog *c, struct str host,

@@ -22,6 +22,7 @@
 #include "core/shm/node_segment.h"
 #include "proxy/catalog/catalog_backends.h"
 #include "proxy/catalog/catalog_canary.h"
+#include "proxy/catalog/catalog_declaration.h"
 #include "proxy/catalog/catalog_limits.h"
 #include "proxy/catalog/catalog_service.h"
 #include "proxy/policy_api/policy.h"
@@ -135,6 +136,7 @@ void catalog_route_unref(struct catalog_route *r)
     json_decref(r->identity.exposed);
     policy_unref(r->policy);
     catalog_limits_destroy(r->limits);
+    catalog_declaration_unref(r->declaration);
     model_destroy(r->resource);
     free(r);
 }
@@ -244,8 +246,10 @@ static void set_namespace_guards(struct catalog_route *r, const struct model_nam
               !guard_settings_cover(own, (struct guard_settings){&plain, ns}));
 }
 
-void catalog_route_set_namespace(struct catalog_route *r, const struct model_namespace *ns)
+void catalog_route_set_namespace(struct catalog_route *r, struct catalog_declaration *d)
 {
+    const struct model_namespace *ns = catalog_declaration_model(d);
+    struct catalog_declaration *old = r->declaration;
     set_namespace_guards(r, ns);
     set_namespace_modules(r, ns);
     if (policy_has_modules(r->policy))
@@ -254,7 +258,9 @@ void catalog_route_set_namespace(struct catalog_route *r, const struct model_nam
     policy_unref(r->policy);
     r->policy = NULL;
     catalog_limits_set_namespace(r->limits, r->model, ns);
+    r->declaration = catalog_declaration_ref(d);
     r->ns = ns;
+    catalog_declaration_unref(old);
     r->identity.version = 0;
     r->has_policy = true;
     r->is_policy_compiled = false;
@@ -270,11 +276,10 @@ void catalog_route_follow_domains(struct catalog_route *r, bool require_certific
               require_certificate && guard_claim_follows_domains(r->model));
 }
 
-/* A replaced version of a route may have outlived its namespace. */
 struct guard_settings catalog_route_settings(const void *route)
 {
     const struct catalog_route *r = route;
-    return (struct guard_settings){r->model, catalog_route_is_current(r) ? r->ns : NULL};
+    return (struct guard_settings){r->model, r->ns};
 }
 
 struct guard_cover catalog_route_cover(const struct catalog_route *r, const struct router *router)

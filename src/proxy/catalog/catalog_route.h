@@ -13,6 +13,7 @@ struct catalog_backends;
 struct catalog_limits;
 struct catalog_canary;
 struct catalog_canaries;
+struct catalog_declaration;
 struct catalog_entry;
 struct catalog_identity;
 struct err;
@@ -53,7 +54,8 @@ struct catalog_route {
     struct hmap *module_slots;        /* the namespace's */
     struct node_series_handle series; /* per-route statistics */
     struct catalog_limits *limits;    /* NULL: no limits */
-    const struct model_namespace *ns; /* borrowed; NULL: the namespace is not declared */
+    struct catalog_declaration *declaration; /* a reference, or NULL */
+    const struct model_namespace *ns;        /* points into declaration; NULL: not declared */
     const struct policy_table *policy_table;
     bool has_retry_rules;  /* backends_has_retry_rules() */
     bool has_policy;       /* also true until policy is compiled */
@@ -120,8 +122,8 @@ struct policy *catalog_route_fallback_policy(struct catalog_route *r,
                                              struct catalog_route *fallback);
 
 /* Sets the route's namespace and invalidates its policies. Call it whenever the namespace changes.
- * ns is borrowed; NULL: not declared. */
-void catalog_route_set_namespace(struct catalog_route *r, const struct model_namespace *ns);
+ * Takes a reference to d; NULL: not declared. */
+void catalog_route_set_namespace(struct catalog_route *r, struct catalog_declaration *d);
 
 /* Returns true if the route is still in the catalog. Requests may hold a replaced version. */
 static inline bool catalog_route_is_current(const struct catalog_route *r)

@@ -6,6 +6,7 @@
 #include "core/base/hmap.h"
 #include "proxy/catalog/catalog.h"
 #include "proxy/catalog/catalog_canary.h"
+#include "proxy/catalog/catalog_declaration.h"
 #include "proxy/catalog/catalog_entry.h"
 #include "proxy/catalog/catalog_eviction.h"
 #include "proxy/catalog/catalog_identity.h"
@@ -14,7 +15,7 @@
 struct catalog_ns {
     struct hmap_node node;
     char *name;
-    struct model_resource *declared; /* NULL: not declared */
+    struct catalog_declaration *declared; /* NULL: not declared */
     struct catalog_namespace view;
     const struct catalog_index_namespace *routes; /* NULL: none */
     struct ilist built;                           /* struct catalog_route */

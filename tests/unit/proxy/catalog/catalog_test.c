@@ -253,6 +253,29 @@ static void test_live_change(void **state)
     fixture_finish(&f);
 }
 
+/* A request holds its route, and reads the namespace's hidden fields until it ends. */
+static void test_replaced_route_keeps_its_namespace(void **state)
+{
+    (void)state;
+    struct fixture f;
+    struct router_match m;
+    fixture_init(&f, NULL);
+    fixture_put(&f, MODEL_NAMESPACE, "{'name':'default','tags':['first']}");
+    put_route(&f, "default", "r", "/", "GET");
+    assert_int_equal(
+        router_find(catalog_lookup_router(f.catalog, STR("a")), STR("GET"), STR("/"), &m),
+        ROUTER_FOUND);
+    struct catalog_route *held = catalog_route_ref(m.target);
+    put_route(&f, "default", "r", "/other", "GET");
+    fixture_put(&f, MODEL_NAMESPACE, "{'name':'default','tags':['second']}");
+    catalog_clear(f.catalog);
+    assert_false(catalog_route_is_current(held));
+    assert_true(model_strings_has(&held->ns->tags, "first"));
+    assert_ptr_equal(catalog_route_settings(held).ns, held->ns);
+    catalog_route_unref(held);
+    fixture_finish(&f);
+}
+
 static void handle(struct script_exchange *x, struct script_outcome *o)
 {
     (void)o;
@@ -373,10 +396,15 @@ static void test_churn(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_counts),          cmocka_unit_test(test_namespaces),
-        cmocka_unit_test(test_without_default), cmocka_unit_test(test_conflicts),
-        cmocka_unit_test(test_service_changes), cmocka_unit_test(test_live_change),
-        cmocka_unit_test(test_programs),        cmocka_unit_test(test_churn),
+        cmocka_unit_test(test_counts),
+        cmocka_unit_test(test_namespaces),
+        cmocka_unit_test(test_without_default),
+        cmocka_unit_test(test_conflicts),
+        cmocka_unit_test(test_service_changes),
+        cmocka_unit_test(test_live_change),
+        cmocka_unit_test(test_replaced_route_keeps_its_namespace),
+        cmocka_unit_test(test_programs),
+        cmocka_unit_test(test_churn),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
