@@ -22,6 +22,10 @@ const WHO = '{caller}{clientCert.subject}';
 const fitting = (table, slot, target) => Object.keys(table).filter((name) => table[name].fits === undefined || table[name].fits(slot, target));
 const someOf = (r, names, odds) => names.filter((name) => r.odds(FEATURES[name].rare ? odds / 3 : odds));
 
+// Random features are often combined in ways that nobody would mean.
+const ACCEPTED = ['unknown_variable', 'secret_shared', 'cache_shared', 'credential_unused', 'split_skips_backend', 'quota_not_booked', 'llm_without_price',
+    'groups_optional', 'quota_without_default', 'certificate_not_required', 'llm_open'].map((name) => `accept:${name}`);
+
 // The route around this one may get an access or a guard module at any time, and those cover it.
 function replaceOuterGuards(route) {
     route.policies.access ??= false;
@@ -234,13 +238,14 @@ export class World {
         // Slots strip their paths and share upstreams. If all routes have this tag, it opens no guard of a path.
         resource.tags = [...new Set([...resource.tags ?? [], 'public'])];
         for (const feature of features) resource = await FEATURES[feature].convert?.(resource) ?? resource;
+        resource.tags = [...new Set([...resource.tags ?? [], ...ACCEPTED])];
         this.#writing.add(name);
         if (await this.put(`route/${name}`, resource)) this.routes.set(name, { name, resource, features });
         this.#writing.delete(name);
     }
 
     async putService(r, name, features = someOf(r, Object.keys(SERVICE_OPTIONS), 0.4)) {
-        const resource = { urls: [this.upstreams.http], tlsCa: this.ca.cert, failTimeout: '300ms', sharedWith: name.includes('/') ? ['default'] : [] };
+        const resource = { urls: [this.upstreams.http], tlsCa: this.ca.cert, tags: ['accept:tls_unused'], failTimeout: '300ms', sharedWith: name.includes('/') ? ['default'] : [] };
         for (const feature of features) FEATURES[feature].add(resource, r, this);
         if (await this.put(`service/${name}`, resource)) this.services.set(name, { resource, features });
     }

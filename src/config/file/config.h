@@ -421,8 +421,6 @@ struct config {
 
 struct config_warning {
     char *text;
-    size_t
-        stray_len; /* for an unknown key without a suggestion: the length of its location; or 0 */
 };
 struct config_warnings {
     VEC_OF(struct config_warning);

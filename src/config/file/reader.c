@@ -369,20 +369,24 @@ static void read_roles(struct reader *d, const struct keys_key *k, json_t *value
     }
 }
 
-/* Warns about a guard that is null, such as a list with all entries commented out. */
-static void warn_if_null_guard(struct reader *d, const struct keys_key *k)
+/* Rejects a guard that is null, such as a list with all entries commented out. */
+static void check_null_guard(struct reader *d, const struct keys_key *k)
 {
     const json_t *map = keys_map_of(d->tree, k->path);
     const bool is_open = k->type == KEYS_STRINGS || (k->type == KEYS_MAP && map != d->tree);
-    if (is_open && keys_is_guard(k) && json_is_null(json_object_get(map, keys_last_name(k->path))))
-        report_warning(d->r, k->path, "has no value, so it restricts nothing");
+    if (is_open && keys_is_guard(k) &&
+        json_is_null(json_object_get(map, keys_last_name(k->path)))) {
+        report_problem(d->r, k->path,
+                       "has no value, so it would restrict nothing; add its entries, or remove the "
+                       "key");
+    }
 }
 
 static void read_key(struct reader *d, const struct keys_key *k)
 {
     json_t *value = keys_value_at(d->tree, k->path);
     if (value == NULL)
-        warn_if_null_guard(d, k);
+        check_null_guard(d, k);
     switch (k->type) {
     case KEYS_MAP:
         read_map(d, k, value);
@@ -439,21 +443,24 @@ static void normalize_host(char **host)
 }
 
 /* Settings copied from other exporters often have these. They would misdescribe the request. */
-static void drop_fixed_otlp_headers(struct reader *d)
+static void check_otlp_headers(struct reader *d)
 {
     struct config_pairs *headers = &d->c->otlp.headers;
     size_t kept = 0;
     for (size_t i = 0; i < headers->n; i++) {
         const struct config_pair h = headers->v[i];
         const struct str name = str_of(h.name);
-        if (!str_eq_nocase(name, STR("Host")) && !str_eq_nocase(name, STR("Content-Type")) &&
+        const bool is_type = str_eq_nocase(name, STR("Content-Type"));
+        if (!is_type && !str_eq_nocase(name, STR("Host")) &&
             !str_eq_nocase(name, STR("Content-Encoding"))) {
             headers->v[kept++] = h;
             continue;
         }
-        report_warning(d->r, "otlp.headers",
-                       "%s is ignored: DGate sends uncompressed JSON to the host of otlp.endpoint",
-                       h.name);
+        if (!is_type || !str_eq_nocase(str_of(h.value), STR("application/json"))) {
+            report_problem(d->r, "otlp.headers",
+                           "remove %s: DGate sends uncompressed JSON to the host of otlp.endpoint",
+                           h.name);
+        }
         free(h.name);
         free(h.value);
     }
@@ -468,7 +475,7 @@ static void derive(struct reader *d)
     if (keys_value_at(d->tree, "proxy.console_log_level") == NULL)
         c->proxy.console_log_level = c->log_level;
     normalize_host(&c->test_server.host);
-    drop_fixed_otlp_headers(d);
+    check_otlp_headers(d);
     size_t len = strlen(c->storage_dir);
     while (len > 1 && c->storage_dir[len - 1] == '/')
         c->storage_dir[--len] = '\0';

@@ -133,20 +133,6 @@ void report_warning(struct report *r, const char *path, const char *fmt, ...)
     buf_finish(&text);
 }
 
-void report_ignored_key(struct report *r, const char *path, const char *similar)
-{
-    const size_t index = r->warnings.n;
-    if (similar != NULL) {
-        report_warning(r, path, "unknown key; did you mean %s?", similar);
-        return;
-    }
-    report_warning(r, path, "unknown key");
-    char *location = report_location(r, path);
-    if (r->warnings.n > index)
-        r->warnings.v[index].stray_len = strlen(location);
-    free(location);
-}
-
 /* If another route has reported p, returns what origins_heir() has appended to its text. */
 static char *find_reported(const struct report *r, const struct model_problem *p)
 {

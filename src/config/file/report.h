@@ -10,7 +10,6 @@ struct report {
     const struct value_lines *lines; /* NULL until the file is parsed */
     const json_t *origins;           /* of expanded sites (config/file/origins.h); or NULL */
     int line;                        /* used while lines is NULL; 0: no line */
-    bool strict; /* a misspelled list name is a problem, because its resources could be pruned */
     bool is_applied; /* only the resources of the file take effect, not its settings */
     struct model_problems problems;
     struct config_warnings warnings;
@@ -37,9 +36,6 @@ void report_warning(struct report *r, const char *path, const char *fmt, ...)
 
 /* Reports such a key. similar is the key to suggest, or NULL. rest ends the message. */
 void report_unknown_key(struct report *r, const char *path, const char *similar, const char *rest);
-
-/* Warns of an unknown key. similar is the key to suggest, or NULL. */
-void report_ignored_key(struct report *r, const char *path, const char *similar);
 
 /* Adds the problems of a decoded resource, whose paths start with the resource's path. */
 void report_resource(struct report *r, const struct model_problems *problems);

@@ -259,15 +259,11 @@ static void check_names(struct loader *d, json_t *lists)
         struct str name = {json_object_iter_key(it), json_object_iter_key_len(it)};
         const char *similar = resources_similar_list(name);
         if ((similar != NULL && str_eq(name, str_of(similar))) ||
-            str_eq(name, STR("skip_validation")))
+            str_eq(name, STR("skip_validation")) || key_names_is_extension(name))
             continue;
         char path[PATH_BYTES];
         (void)snprintf(path, sizeof(path), ROOT ".%.*s", STR_ARG(utf8_cut(name, SHOWN_MAX)));
-        if (similar != NULL && d->r->strict) {
-            report_unknown_key(d->r, path, similar, "");
-        } else {
-            report_ignored_key(d->r, path, similar);
-        }
+        report_unknown_key(d->r, path, similar, "");
     }
 }
 

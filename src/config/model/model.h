@@ -508,6 +508,10 @@ enum model_cause {
     MODEL_CAUSE_NO_NUMBER,
     MODEL_CAUSE_TYPO,  /* the key is unknown, and the message names a similar one */
     MODEL_CAUSE_OTHER, /* a conflict, an unreadable file, or a mistake whose message has the fix */
+    /* Not mistakes, but notes of what a write has done: */
+    MODEL_CAUSE_DELETED,  /* a resource */
+    MODEL_CAUSE_REMOVED,  /* fields of a resource */
+    MODEL_CAUSE_RESTORED, /* what others had changed */
 };
 
 /* Validation problems of one input. Each has a code, a path ("routes[0].paths[1]") and a
@@ -517,6 +521,8 @@ struct model_problem {
     enum model_cause cause;
     char *path;
     char *text;
+    int line; /* in a module's source, with column; 0: none. text then starts with "line L, column C: " */
+    int column;
 };
 struct model_problems {
     VEC_OF(struct model_problem);
@@ -536,6 +542,23 @@ void model_problems_add_as(struct model_problems *ps, enum model_problem_code co
 /* Set the code or the cause of the problem that was just added. */
 void model_problems_set_code(struct model_problems *ps, enum model_problem_code code);
 void model_problems_set_cause(struct model_problems *ps, enum model_cause cause);
+
+/* Sets the source position of the last problem. */
+void model_problems_set_position(struct model_problems *ps, int line, int column);
+
+/* Returns the text of a problem without its source position. */
+const char *model_problems_reason(const struct model_problem *p);
+
+/* Adds a note that a write has done something, with the text that follows the cause's verb. */
+void model_problems_add_note(struct model_problems *ps, enum model_cause cause, const char *fmt,
+                             ...) __attribute__((format(printf, 3, 4)));
+
+/* The verb of a note. Both forms are NULL for the cause of a mistake. */
+struct model_problems_verb {
+    const char *present; /* "delete" */
+    const char *past;    /* "deleted", with which the text starts */
+};
+struct model_problems_verb model_problems_verb_of(enum model_cause cause);
 
 /* Returns the public name of the code, such as "unknown_field". */
 const char *model_problems_code_name(enum model_problem_code code);

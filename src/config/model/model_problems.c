@@ -1,6 +1,8 @@
 #include <assert.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "config/model/model.h"
 #include "core/base/container.h"
@@ -57,6 +59,43 @@ void model_problems_set_cause(struct model_problems *ps, enum model_cause cause)
 {
     if (ps->n > 0 && ps->n <= MODEL_PROBLEMS_MAX)
         ps->v[ps->n - 1].cause = cause;
+}
+
+void model_problems_set_position(struct model_problems *ps, int line, int column)
+{
+    if (ps->n > 0 && ps->n <= MODEL_PROBLEMS_MAX) {
+        ps->v[ps->n - 1].line = line;
+        ps->v[ps->n - 1].column = column;
+    }
+}
+
+const char *model_problems_reason(const struct model_problem *p)
+{
+    const int n = p->line > 0 ? snprintf(NULL, 0, "line %d, column %d: ", p->line, p->column) : 0;
+    return p->text + strnlen(p->text, (size_t)n);
+}
+
+struct model_problems_verb model_problems_verb_of(enum model_cause cause)
+{
+    static const struct model_problems_verb verbs[] = {
+        [MODEL_CAUSE_DELETED] = {"delete", "deleted"},
+        [MODEL_CAUSE_REMOVED] = {"remove", "removed"},
+        [MODEL_CAUSE_RESTORED] = {"restore", "restored"},
+    };
+    assert((size_t)cause < ARRAY_LEN(verbs));
+    return verbs[cause];
+}
+
+void model_problems_add_note(struct model_problems *ps, enum model_cause cause, const char *fmt,
+                             ...)
+{
+    char text[TEXT_MAX / 2];
+    va_list args;
+    va_start(args, fmt);
+    (void)vsnprintf(text, sizeof(text), fmt, args);
+    va_end(args);
+    model_problems_add(ps, "", "%s %s", model_problems_verb_of(cause).past, text);
+    model_problems_set_cause(ps, cause);
 }
 
 const char *model_problems_code_name(enum model_problem_code code)

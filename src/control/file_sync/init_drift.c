@@ -1,6 +1,6 @@
 #include "control/file_sync/init_drift.h"
 
-#include "config/file/reload/reload_socket.h"
+#include "config/file/reload/reload_result.h"
 #include "control/file_sync/init_hash.h"
 #include "core/base/job_failures.h"
 #include "core/base/log.h"
@@ -117,14 +117,16 @@ void init_drift_report(const struct init_drift *d)
     const size_t n = d->found.n;
     job_failures_clear(RESTORED);
     for (size_t i = 0; i < n && i < LOGGED_MAX; i++)
-        log_warn("state", RELOAD_SOCKET_NOT_IN_EFFECT "%s", d->found.v[i].text);
+        log_warn("state", "the file is not in effect: %s", d->found.v[i].text);
+    for (size_t i = 0; i < n; i++)
+        reload_result_add("notInEffect", json_text_string(str_of(d->found.v[i].text)));
     if (n > LOGGED_MAX)
-        log_warn("state", RELOAD_SOCKET_NOT_IN_EFFECT "%zu more resources differ", n - LOGGED_MAX);
+        log_warn("state", "the file is not in effect: %zu more resources differ", n - LOGGED_MAX);
     if (n == 0) {
         job_failures_clear(&SUBJECT);
         return;
     }
-    job_failures_set(&SUBJECT, JOB_FAILURES_NO_RETRY, RELOAD_SOCKET_NOT_IN_EFFECT "%s%s",
+    job_failures_set(&SUBJECT, JOB_FAILURES_NO_RETRY, "the file is not in effect: %s%s",
                      d->found.v[0].text, n > 1 ? "; the log names more" : "");
 }
 

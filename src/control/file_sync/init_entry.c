@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/file/reload/reload_socket.h"
 #include "config/model/fields/fields.h"
 #include "config/model/operations/aliases.h"
 #include "config/model/operations/hidden_fields.h"
@@ -83,9 +82,9 @@ static bool check_drift(struct init_attempt *a, const struct entry *e)
                            why[0] != '\0' ? ": " : "", why);
     } else if (differs) {
         init_drift_add_restored(&a->drift, e->w.path);
-        model_problems_add(&a->writer.notes, "", RELOAD_SOCKET_RESTORED "%s, %s%s", label,
-                           is_missing ? "which others deleted" : "in which others changed ",
-                           buf_cstr(&names));
+        model_problems_add_note(&a->writer.notes, MODEL_CAUSE_RESTORED, "%s, %s%s", label,
+                                is_missing ? "which others deleted" : "in which others changed ",
+                                buf_cstr(&names));
     }
     buf_finish(&names);
     return differs && why == NULL;
@@ -238,9 +237,9 @@ static void note_if_undoing(struct init_attempt *a, const struct entry *e, bool 
         return;
     const struct model_ref ref = model_ref_of(*e->w.resource);
     model_ref_label(&ref, label);
-    model_problems_add(&a->writer.notes, "", RELOAD_SOCKET_RESTORED "%s, %s", label,
-                       is_takeover ? "as the file of all nodes has it"
-                                   : "which others deleted, because its entry changed");
+    model_problems_add_note(&a->writer.notes, MODEL_CAUSE_RESTORED, "%s, %s", label,
+                            is_takeover ? "as the file of all nodes has it"
+                                        : "which others deleted, because its entry changed");
 }
 
 /* Returns true if an unchanged entry is to be written for its tag. A cluster node does so only with

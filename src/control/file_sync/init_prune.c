@@ -25,8 +25,9 @@ static void note_deletion(struct init_attempt *a, const struct model_ref *ref)
 {
     char label[MODEL_LABEL_SIZE];
     model_ref_label(ref, label);
-    model_problems_add(&a->writer.notes, "", "deleted %s%s, which the file no longer has", label,
-                       ref->kind == MODEL_NAMESPACE ? " and its module storage" : "");
+    model_problems_add_note(&a->writer.notes, MODEL_CAUSE_DELETED,
+                            "%s%s, which the file no longer has", label,
+                            ref->kind == MODEL_NAMESPACE ? " and its module storage" : "");
 }
 
 /* Returns false if the resource has since joined a set that is not the file's. */
@@ -94,7 +95,8 @@ static void on_unlisted_credential(void *user, struct str init_key, struct str v
         model_problems_add(&a->drift.found, "", "%s is not in the file", label);
         return;
     }
-    model_problems_add(&a->writer.notes, "", "deleted %s, which the file no longer has", label);
+    model_problems_add_note(&a->writer.notes, MODEL_CAUSE_DELETED,
+                            "%s, which the file no longer has", label);
     delete_entry_hash(a, init_key);
     init_missing_add(&a->file, init_key); /* so that it is not deleted twice, or said to remain */
     vec_push(&a->items, item);

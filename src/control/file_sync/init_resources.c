@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "config/file/origins.h"
-#include "config/file/reload/reload_socket.h"
 #include "config/model/operations/hidden_fields.h"
 #include "control/file_sync/init_attempt.h"
 #include "control/file_sync/init_drift.h"
@@ -15,13 +14,13 @@
 #include "control/file_sync/init_node.h"
 #include "control/file_sync/init_prune.h"
 #include "control/file_sync/init_redirects.h"
+#include "control/file_sync/init_report.h"
 #include "control/file_sync/init_sites.h"
 #include "core/base/container.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json.h"
 #include "state/change/apply/change_writer.h"
-#include "state/change/validate/modules/change_trial.h"
 #include "state/commit/writer_records.h"
 
 /* Entries are applied in this order, so that referenced resources come first. */
@@ -190,16 +189,6 @@ static void collect(struct init_attempt *a)
 
 /* --- submitting it --- */
 
-static void log_problems(const struct model_problems *problems, const struct config *config)
-{
-    const char *file = config->file != NULL ? config->file : "configuration";
-    for (size_t i = 0; i < problems->n; i++) {
-        const char *path = problems->v[i].path;
-        log_error("state", "%s: %s%s%s", file, path, path[0] != '\0' ? ": " : "",
-                  problems->v[i].text);
-    }
-}
-
 static void finish(struct init_attempt *a, const struct err *e)
 {
     init_resources_done done = a->done;
@@ -249,36 +238,12 @@ static void keep_members(struct init_attempt *a, const struct change_result *res
     retry(a, true);
 }
 
-/* In a check, a removal is no warning: the caller warns of those that weaken a guard. */
-static void log_note(const struct init_attempt *a, size_t index)
-{
-    const struct str text = str_of(a->writer.notes.v[index].text);
-    const int verb = (int)str_index(text, ' ', 0);
-    const bool is_removal = str_starts(text, STR("deleted ")) || str_starts(text, STR("removed "));
-    if (a->check != NULL && index == MODEL_PROBLEMS_MAX)
-        (void)fprintf(stderr, "note: dgate reload --dry-run lists the further changes\n");
-    else if (a->check != NULL && is_removal)
-        (void)fprintf(stderr, "note: would %.*s%s\n", verb - 1, text.p, text.p + verb);
-    else if (a->check != NULL && str_starts(text, STR(RELOAD_SOCKET_RESTORED)))
-        log_warn("state", "would %.*s%s", verb - 1, text.p, text.p + verb);
-    else
-        log_warn("state", "%s", text.p);
-}
-
-static void log_notes(const struct init_attempt *a)
-{
-    for (size_t i = 0; i < a->writer.notes.n; i++)
-        log_note(a, i);
-    init_drift_report(&a->drift);
-    init_drift_report_leftovers(&a->writer.leftovers);
-}
-
 /* Records alone are not worth a failed start: the next one writes them. */
 static void on_recorded(void *user, const struct change_result *result)
 {
     if (result->error.code != ERR_OK)
         log_warn("state", "cannot record what the file wrote: %s", result->error.msg);
-    log_notes(user);
+    init_report_notes(user);
     finish(user, NULL);
 }
 
@@ -286,15 +251,7 @@ static void on_recorded(void *user, const struct change_result *result)
 static void fail(struct init_attempt *a, const struct change_result *result)
 {
     struct err e = result->error;
-    for (size_t i = 0; i < result->problems.n; i++) {
-        const struct model_problem *p = &result->problems.v[i];
-        char *place = origins_translate(a->config->origins, str_of(p->path));
-        char heir[ORIGINS_HEIR_SIZE];
-        log_error("state", "%s%s%s%s", place != NULL ? place : p->path,
-                  p->path[0] != '\0' ? ": " : "", p->text,
-                  origins_heir(a->config->origins, p->path, heir));
-        free(place);
-    }
+    init_report_problems(a->config, &result->problems);
     char *summary = origins_translate(a->config->origins, str_of(e.msg));
     if (summary != NULL)
         (void)err_set(&e, e.code, "%s", summary);
@@ -326,8 +283,8 @@ static void on_changed(void *user, const struct change_result *result)
         a->settled.written = result->revision;
         for (size_t i = 0; a->check != NULL && i < result->warnings.n; i++)
             a->check->has_broken_module |=
-                strstr(result->warnings.v[i].text, CHANGE_TRIAL_CANNOT_LOAD) != NULL;
-        log_notes(a);
+                result->warnings.v[i].code == MODEL_PROBLEM_COMPILE_ERROR;
+        init_report_notes(a);
         log_info("state", "applied %zu resource%s from the configuration", applied,
                  applied == 1 ? "" : "s");
         if (a->deletes > 0)
@@ -391,9 +348,9 @@ static void start(struct init_attempt *a)
     const bool rejected = a->problems.n > 0 && !a->only_records;
     if (rejected) {
         (void)err_set(&e, ERR_INVALID, "%s", a->problems.v[0].text);
-        log_problems(&a->problems, a->config);
+        init_report_problems(a->config, &a->problems);
     } else {
-        log_notes(a);
+        init_report_notes(a);
     }
     finish(a, rejected ? &e : NULL);
 }

@@ -361,7 +361,7 @@ void log_write_fields(enum log_level level, const char *module, struct str messa
                       const struct log_field *fields, size_t count)
 {
     if (log_tap_wants(level))
-        log_tap_add(level, message);
+        log_tap_add(level == LOG_WARN ? LOG_TAP_WARNING : LOG_TAP_ERROR, message);
     if (!log_enabled(level))
         return;
     warning_count += level == LOG_WARN ? 1 : 0;

@@ -10,6 +10,7 @@
 #include "config/model/routes/backends.h"
 #include "config/model/routes/fallback_route.h"
 #include "config/routing/guard_clearance.h"
+#include "config/routing/known_mistakes.h"
 #include "config/routing/path_pattern.h"
 #include "core/base/container.h"
 #include "core/base/err.h"
@@ -244,6 +245,10 @@ static void set_namespace_guards(struct catalog_route *r, const struct model_nam
     r->holds_responses = restrictions_hold_responses(own);
     set_check(r, CATALOG_ROUTE_LEAVES_NAMESPACE,
               !guard_settings_cover(own, (struct guard_settings){&plain, ns}));
+    struct known_mistake m __attribute__((uninitialized));
+    const bool has_mistake = known_mistakes_in_effect(own, &m);
+    set_check(r, CATALOG_ROUTE_HAS_MISTAKE, has_mistake && !m.unless_certificate);
+    set_check(r, CATALOG_ROUTE_HAS_MISTAKE_UNLESS_CERTIFICATE, has_mistake && m.unless_certificate);
 }
 
 void catalog_route_set_namespace(struct catalog_route *r, struct catalog_declaration *d)

@@ -34,6 +34,8 @@ enum { CATALOG_ROUTE_LOOP_TOKEN_SIZE = 32 };
 enum catalog_route_check {
     CATALOG_ROUTE_LEAVES_NAMESPACE = 1, /* it lacks a guard setting of its namespace */
     CATALOG_ROUTE_NEEDS_CERTIFICATE = 2,
+    CATALOG_ROUTE_HAS_MISTAKE = 4, /* see config/routing/known_mistakes.h */
+    CATALOG_ROUTE_HAS_MISTAKE_UNLESS_CERTIFICATE = 8,
 };
 
 /* Read-only outside the catalog. */

@@ -7,6 +7,7 @@
 #include "config/model/operations/hidden_fields.h"
 #include "config/model/policies/variable_key.h"
 #include "config/model/services/service_upstream.h"
+#include "config/routing/known_mistakes.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/shm/node_endpoints.h"
@@ -55,7 +56,8 @@ static bool has_ranks(const struct model_service *model)
            u->slow_start_ns > 0 || u->sticky.cookie[0] != '\0';
 }
 
-/* Parses the endpoints and creates a balancer over the valid ones. */
+/* Parses the endpoints and creates a balancer over the valid ones. A service with a known mistake
+ * has none. */
 static void use_endpoints(struct catalog_service *s, const struct node_segment *node)
 {
     const struct endpoint_set *set = s->endpoints;
@@ -73,7 +75,9 @@ static void use_endpoints(struct catalog_service *s, const struct node_segment *
                             : NULL;
     s->ranks = has_ranks(s->model) ? mem_calloc(size, sizeof(*s->ranks)) : NULL;
     s->tokens = is_sticky ? mem_calloc(size + 1, sizeof(*s->tokens)) : NULL;
-    for (size_t i = 0; i < set->count; i++) {
+    struct known_mistake m __attribute__((uninitialized));
+    const bool is_usable = !known_mistakes_of_resource(s->resource, &m);
+    for (size_t i = 0; is_usable && i < set->count; i++) {
         urls[s->url_count] = set->urls[i];
         weights[s->url_count] = set->weights[i];
         if (s->ranks != NULL)

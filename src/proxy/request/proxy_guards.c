@@ -1,6 +1,7 @@
 #include "proxy/request/proxy_guards.h"
 
 #include "config/routing/guard_clearance.h"
+#include "config/routing/known_mistakes.h"
 #include "config/routing/path_ambiguity.h"
 #include "core/base/log.h"
 #include "core/codec/url.h"
@@ -46,6 +47,23 @@ static __attribute__((noinline)) enum proxy_action check_rewritten(
     if (result == ROUTER_TOO_COMPLEX)
         return reject_complex(r);
     return result == ROUTER_FOUND ? reject(r, text) : PROXY_NEXT;
+}
+
+static __attribute__((noinline)) enum proxy_action reject_mistake(struct proxy_request *r)
+{
+    const struct model_route *route = r->route->model;
+    struct known_mistake m;
+    struct str text = {0};
+    if (known_mistakes_in_effect(catalog_route_settings(r->route), &m) &&
+        !arena_printf(&r->down->arena, &text, "%s: %s", m.field, m.text))
+        return proxy_error_out_of_memory(r);
+    if (!r->route->has_logged_guard) {
+        log_warn("proxy", "route %s/%s: 503 known_mistake: %.*s", route->ns, route->name,
+                 STR_ARG(text));
+    }
+    r->route->has_logged_guard = true;
+    return proxy_error_reject(r, PROXY_CODE_KNOWN_MISTAKE,
+                              "the route's configuration has a mistake; see dgate doctor", text);
 }
 
 /* The requests of the slow path. Not inlined, so that the others do not pay for its frame. */
@@ -100,6 +118,9 @@ enum proxy_action proxy_guards_check_near(struct proxy_request *r,
     if ((checks & CATALOG_ROUTE_NEEDS_CERTIFICATE) != 0 && r->down->listener_port == 0 &&
         !r->client_cert_verified)
         return reject(r, GUARD_CLAIM_CERTIFICATE);
+    if ((checks & CATALOG_ROUTE_HAS_MISTAKE) != 0 ||
+        ((checks & CATALOG_ROUTE_HAS_MISTAKE_UNLESS_CERTIFICATE) != 0 && !r->client_cert_verified))
+        return reject_mistake(r);
     return (checks & CATALOG_ROUTE_LEAVES_NAMESPACE) == 0 && !r->ns->has_guarded_neighbors
                ? check_by_proof(r, request, m)
                : check_all(r, request, m);

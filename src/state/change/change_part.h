@@ -7,12 +7,11 @@
 #include "state/change/change_request.h"
 
 /* Where a part comes from. A check that was added to an existing field rejects only new values, and
- * warns of the others: what an earlier release accepted must still start, restore and roll back. */
+ * warns of the others: what an earlier release accepted must still restart, restore and roll back. */
 enum change_origin {
     CHANGE_FROM_STORE,   /* a restore, a rollback, or a stored resource that is written again */
-    CHANGE_FROM_FILE,    /* the server's configuration file */
     CHANGE_FROM_OBJECTS, /* Kubernetes objects */
-    CHANGE_FROM_CLIENT,
+    CHANGE_FROM_CLIENT,  /* the admin API, or the server's configuration file */
 };
 
 struct change_part {
@@ -30,6 +29,8 @@ struct change_part {
     bool range;
     /* PUT of a module: the result of its trial load (validate/change_trial.h); owned; NULL: passed */
     char *load_problem;
+    int load_line; /* of load_problem, as in struct model_problem */
+    int load_column;
     bool is_load_unknown; /* load_problem says why there was no trial */
 
     /* Set for each snapshot by change_view_create(): */

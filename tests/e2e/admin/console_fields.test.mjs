@@ -80,8 +80,8 @@ const policyNeeds = () => [
     [/^mcp/, { 'mcp.tools': ['tool'] }],
     [/^mirror/, { 'mirror.service': 'other' }],
     [/^mirror\.targets/, { 'mirror.targets[0].service': 'other' }],
-    [/^quota/, { ...jwt, 'quota.name': 'calls', 'quota.unit': 'cost' }],
-    [/^quota\.limitBy/, { ...jwt, 'quota.name': 'calls', 'quota.groups': { team: 7 } }],
+    [/^quota/, { ...jwt, 'quota.name': 'calls', 'quota.unit': 'cost', 'quota.limit': 9 }],
+    [/^quota\.limitBy/, { ...jwt, 'quota.name': 'calls', 'quota.limit': 9, 'quota.groups': { team: 7 } }],
     [/^redirect/, { 'redirect.host': 'new.example' }],
     [/^redirect\.to/, { 'redirect.to': '/new' }],
     [/^respond/, { 'respond.status': 503 }],
@@ -98,6 +98,7 @@ const policyNeeds = () => [
 const kinds = {
     route: () => [{ paths: ['/sample/**'], methods: ['GET'] }, [
         [/^(retr|attemptTimeout|idleTimeout|policies\.(split|mirror|mcp\.(sessionSalt|rejectUnknownTasks)))/, { service: 'other' }],
+        [/^policies\.quota/, { modules: ['other'] }],
         [/^rawPathFallback/, { rawPath: true }],
         [/^backends/, { 'backends[0].service': 'other' }],
         [/^backends\[0\]\.status/, { 'backends[0].status': 503 }],

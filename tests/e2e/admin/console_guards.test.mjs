@@ -133,7 +133,7 @@ test('the picker offers every policy of the schema, and JWT has a short form', {
 test('fields and policies that take one value or a list', { skip }, async () => {
     const auth = { credentials: 'keys', key: { header: 'X-A' } };
     await gateway.put('collection', { name: 'keys', visibility: 'private' });
-    await gateway.put('route', { name: 'plans', paths: ['/plans'], methods: ['GET'], policies: { auth, quota: { name: 'daily', limit: 10, per: 'day' } } });
+    await gateway.put('route', { name: 'plans', paths: ['/plans'], methods: ['GET'], tags: ['accept:quota_not_booked'], policies: { auth, quota: { name: 'daily', limit: 10, per: 'day' } } });
     await go('route/default/plans/policies');
     await click('Edit Authentication');
     await page.getByText('(default: X-Api-Key)').waitFor();

@@ -1,9 +1,10 @@
-// Guard gaps: each has a configuration that warns, at the write and in doctor, and similar ones that do not.
+// Guard gaps warn, at the write and in doctor. Known mistakes are rejected. Similar configurations pass.
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
 import test, { after, before } from 'node:test';
 import { TestCa } from '../lib/certificates.mjs';
-import { Gateway } from '../lib/gateway.mjs';
+import { Gateway, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { restoreWith } from '../lib/stored.mjs';
 
 const ca = new TestCa();
 let gateway;
@@ -56,7 +57,6 @@ const GAPS = {
         second('~.*\\.php'),
         { ...service('http://127.0.0.1:2'), ...second('/en/**', { stripPath: true, service: 't' }) },
     ]],
-    secret_shared: [[canary(), { policies: secret(), ...onLlm({ auth, llm: llm() }) }], [canary({ services: ['s'] }), onLlm({ auth, llm: llm(), ...secret() })]],
     identity_header_passed: [[
         second('/shop/**', {}, { auth, headers: { request: { set: { 'X-Role': 'admin' } } } }),
         under({ auth: { forward: { url: 'http://127.0.0.1:1', responseHeaders: ['Authorization'] } } }, { auth: false }),
@@ -68,6 +68,12 @@ const GAPS = {
         under({ auth }, { auth: false }),
         second('/shop/**', {}, { auth, headers: { request: { set: { 'X-Env': 'prod', 'User-Agent': 'gateway' } } } }),
     ]],
+};
+
+const MISTAKES = {
+    unknown_variable: [[own({ rewrite: { path: '/users/{userId}' } }), own({ redirect: { to: '/new/$1' } }), { policies: { headers: { request: { set: { A: '{request.clinet}' } } } } }],
+        [own({ rewrite: { path: '/users/{*}' } }), { policies: { headers: { request: { set: { A: '{id}' } } } } }]],
+    secret_shared: [[canary(), { policies: secret(), ...onLlm({ auth, llm: llm() }) }], [canary({ services: ['s'] }), onLlm({ auth, llm: llm(), ...secret() })]],
     cache_shared: [[own({ ...exchange(), cache: { perCaller: false } }), under(exchange(), { cache: { perCaller: false } })], [
         own({ ...exchange(), cache: {} }),
         own({ ...exchange({ type: 'client_credentials' }), cache: { perCaller: false } }),
@@ -100,7 +106,7 @@ const GAPS = {
     ]],
     quota_not_booked: [[own({ auth, quota: [{ name: 'a', limit: 1 }, cost] })], [onLlm({ auth, quota: { ...cost, unit: 'tokens' }, llm: llm() })]],
     llm_without_price: [[onLlm({ auth, quota: cost, llm: llm() })], [onLlm({ auth, quota: cost, llm: llm({ price: {} }) })]],
-    llm_open: [[onLlm({ llm: llm() })], [onLlm({ llm: llm({ secret: undefined }) }), onLlm({ llm: llm(), access: { allow: ['10.0.0.0/8'] } })]],
+    llm_open: [[onLlm({ llm: llm() })], [onLlm({ llm: llm(), auth: false }), onLlm({ llm: llm({ secret: undefined }) }), onLlm({ llm: llm(), access: { allow: ['10.0.0.0/8'] } })]],
     tls_unused: [[service('http://127.0.0.1:1', { tlsCa: ca.cert })], [service('https://127.0.0.1:1', { tlsCa: ca.cert })]],
 };
 
@@ -119,26 +125,77 @@ async function doctor(ns) {
 }
 
 // Applies a configuration to a new namespace with the service "s", the collection "keys" and the secret "key".
-async function apply({ policies, modules, tags, domains: of = domains({}), services = [], routes = [] }) {
+async function submit({ policies, modules, tags, domains: of = domains({}), services = [], routes = [] }) {
     const ns = `n${++count}`;
-    const warnings = await write('POST', `apply?namespace=${ns}`, {
+    const response = await gateway.admin('POST', `/api/v1/apply?namespace=${ns}`, {
         namespaces: [{ name: ns, policies, modules, tags }], domains: of(ns), services: [{ name: 's', urls: ['http://127.0.0.1:1'] }, ...services],
         collections: [{ name: 'keys', visibility: 'private' }], secrets: [{ name: 'key', data: 'k' }], routes,
     });
+    return { ns, response };
+}
+
+async function apply(config) {
+    const { ns, response } = await submit(config);
+    assert.ok(response.status < 300, response.text);
+    const { warnings = [] } = response.json;
     return { ns, warnings, gaps: namesIn(warnings) };
+}
+
+function accepting(name, config) {
+    const tagged = (list) => list?.map((each) => ({ ...each, tags: [...each.tags ?? [], `accept:${name}`] }));
+    return { ...config, routes: tagged(config.routes), services: tagged(config.services) };
 }
 
 for (const [name, [open, safe]] of Object.entries(GAPS)) {
     test(name, async () => {
-        const tagged = (list) => list?.map((each) => ({ ...each, tags: [...each.tags ?? [], `accept:${name}`] }));
-        const accepted = { ...open[0], routes: tagged(open[0].routes), services: tagged(open[0].services) };
-        for (const [i, config] of [...open, ...safe, accepted].entries()) {
+        for (const [i, config] of [...open, ...safe, accepting(name, open[0])].entries()) {
             const expected = i < open.length ? [name] : [];
             const { ns, gaps } = await apply(config);
             assert.deepEqual({ i, write: gaps, doctor: await doctor(ns) }, { i, write: expected, doctor: expected });
         }
     });
 }
+
+for (const [name, [wrong, right]] of Object.entries(MISTAKES)) {
+    test(name, async () => {
+        for (const config of wrong) {
+            const { response } = await submit(config);
+            assert.deepEqual([response.status, response.text.includes(`accept:${name}`)], [400, true], response.text);
+        }
+        for (const config of [...right, accepting(name, wrong[0])]) assert.deepEqual((await apply(config)).gaps, []);
+    });
+}
+
+test('a namespace cannot give its routes a mistake', async () => {
+    const { ns: name } = await apply({ policies: { auth }, ...onLlm({ llm: llm() }) });
+    assert.match((await gateway.admin('PUT', '/api/v1/namespace', { name, policies: {} })).json.error, /route \w+\/r: anyone can call model fast/);
+});
+
+test('a stored mistake stays, and fails its requests until it is fixed', () => withUpstream((req, res) => res.end(req.url), (url) => withGateway({ workers: 1 }, async (server) => {
+    const user = (id, tags) => ({ name: 'user', paths: ['/u/{id}'], service: 'app', policies: { rewrite: { path: `/users/{${id}}` } }, tags });
+    const answers = () => Promise.all(['/u/7', '/tls', '/other'].map(async (path) => {
+        const response = await server.proxy(path);
+        return response.status === 200 ? response.text : `${response.status} ${response.json.code}`;
+    }));
+    await server.put('service', { name: 'app', urls: [url] });
+    await server.put('service', { name: 'tls', urls: [url], tlsServerName: 'app.test', tags: ['accept:tls_unused'] });
+    await server.put('route', user('userId', ['accept:unknown_variable']));
+    await server.put('route', { name: 'tls', paths: ['/tls'], service: 'tls' });
+    await server.put('route', { name: 'other', paths: ['/other'], service: 'app' });
+    assert.deepEqual(await answers(), ['/users/', '/tls', '/other']);
+
+    await restoreWith(server, 'accept:', 'former:');
+    assert.deepEqual(await answers(), ['503 known_mistake', '503 known_mistake', '/other']);
+    await server.logged(/route default\/user: 503 known_mistake: policies.rewrite.path: unknown variable \{userId\}/);
+    const findings = (await server.admin('GET', '/api/v1/doctor')).json.data.filter((f) => f.check === 'known_mistake');
+    assert.deepEqual(findings.map((f) => f.severity), ['error', 'error']);
+    assert.match((await server.admin('GET', '/api/v1/export')).text, /\{userId\}/);
+    assert.equal((await server.admin('PUT', '/api/v1/route', user('userId', ['former:unknown_variable']))).status, 200);
+
+    await server.put('route', user('id'));
+    await server.put('service', { name: 'tls', urls: [url] });
+    assert.deepEqual(await answers(), ['/users/7', '/tls', '/other']);
+})));
 
 test('a write warns about the stored resources that it affects, once', async () => {
     const { ns: namespace } = await apply(own({ auth }));
@@ -181,23 +238,25 @@ test('a write finds a route that reaches the same resource, whichever comes firs
 
 test("mTLS counts as a guard if it covers the route's hosts", async () => {
     const { ns: namespace } = await apply({ domains: domains(mtls, {}) });
-    for (const [labels, gaps, guards] of [[['d0'], [], ['mtls']], [['d1'], ['llm_open'], []], [['d0', 'd1'], ['llm_open'], []]]) {
-        const hosts = labels.map((label) => `${label}.${namespace}.test`);
-        assert.deepEqual(await put('route', route({ namespace, hosts, service: undefined, policies: { llm: llm() } })), gaps);
-        assert.deepEqual((await gateway.admin('GET', `/api/v1/route-status/${namespace}/r`)).json.data.guards, guards);
-    }
+    const putOn = (...labels) => gateway.admin('PUT', '/api/v1/route', route({ namespace, hosts: labels.map((label) => `${label}.${namespace}.test`), service: undefined, policies: { llm: llm() } }));
+    for (const labels of [['d1'], ['d0', 'd1']]) assert.match((await putOn(...labels)).json.error, /llm_open/);
+    assert.equal((await putOn('d0')).status, 201);
+    assert.deepEqual((await gateway.admin('GET', `/api/v1/route-status/${namespace}/r`)).json.data.guards, ['mtls']);
 });
 
 test('a write has ten gaps at most, and doctor has the rest', async () => {
-    const routes = Array.from({ length: 15 }, (_, i) => route({ name: `r${i}`, paths: [`/${i}`], policies: login('https://accounts.google.com') }));
+    const routes = [route({ policies: office }), ...Array.from({ length: 15 }, (_, i) => route({ name: `r${i}`, paths: [`/${i}/**`], stripPath: true }))];
     const { ns, gaps, warnings } = await apply({ routes });
     assert.deepEqual([gaps.length, (await doctor(ns)).length], [10, 15]);
     assert.match(warnings.at(-1), /more guard gaps/);
 });
 
-test('the manual and this file have every gap', () => {
+test('the manual and this file have every gap and mistake', () => {
     const namesOf = (file, pattern) => [...readFileSync(file, 'utf8').matchAll(pattern)].map((match) => match[1]);
-    const all = Object.keys(GAPS).sort();
+    const all = [...Object.keys(GAPS), 'secret_shared'].sort(); // guards/warnings.test.mjs has that one
+    const mistakes = Object.keys(MISTAKES).sort();
+    assert.deepEqual(namesOf('src/config/routing/known_mistakes.c', /^ {4}\{"(\w+)/gm).sort(), mistakes);
+    assert.deepEqual(namesOf('docs/guides/security/guards.md', /^\| `([a-z_]+)` \|[^|\n]*\|[^|\n]*\|$/gm).sort(), mistakes);
     assert.deepEqual(namesOf('src/state/change/gaps/guard_gaps.c', /^ {4}\{"(\w+)/gm).sort(), all);
     assert.deepEqual(namesOf('docs/guides/security/guards.md', /^\| `(\w+)` \|[^|\n]*\|$/gm).sort(), all);
 });

@@ -54,9 +54,9 @@ test('a plan works with any admin section', (t) => {
     return expect(dir, 'plan --from old.yaml', 0, /404[^]*requests compared/);
 });
 
-test('check does not call a file ok whose module cannot load', async (t) => {
+test('check rejects a file whose module cannot load', async (t) => {
     const dir = folderWith(t, { 'dgate.yaml': 'sites: {":8080": ./a.js}', 'a.js': 'throw new Error("x"); export const requestHandler = () => new Response("");' });
-    await expect(dir, 'check', 0, /^dgate.yaml: the server would start, but a module cannot load\n/);
+    await expect(dir, 'check', 1, /dgate.yaml:1: sites.*Error: x/);
 });
 
 test('--strict counts only the removals that may weaken a guard', (t) => {

@@ -79,9 +79,9 @@ test('all problems are named at once', () => {
     for (const key of ['log_level', 'proxy.port', 'storage.type']) assert.ok(stderr.includes(key), key);
 });
 
-test('unknown keys are warnings with their line', () => {
+test('unknown keys are errors with their line', () => {
     const result = check('version: v1\nproxy:\n  prot: 80\n');
-    assert.equal(result.status, 0);
+    assert.equal(result.status, 1);
     assert.match(result.stdout + result.stderr, /c\.yaml:3: .*proxy\.prot/);
 });
 

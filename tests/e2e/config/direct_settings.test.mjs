@@ -145,7 +145,8 @@ const MISTAKES = [
     [{ '/v1/**': { redirect: 'https://b.test/{request.uri}' } }, 'write redirect: https://example.com/{*}', { '/v1/**': { redirect: '/login?next={request.uri}' } }],
     [{ compress: true, policies: { compress: false } }, 'is given twice'],
     [{ headers: { remove: 'Server' } }, 'remove needs a direction', { headers: { response: { remove: 'Server' } } }],
-    [{ headers: { frameDeny: true } }, 'frameDeny is sent as a header'],
+    [{ headers: { frameDeny: true } }, 'frameDeny would be sent as a header'],
+    [{ headers: { access: OFFICE } }, 'guard nothing', { headers: { Access: OFFICE } }],
     [{ auth: { oidc: { issuer: 'https://localhost:1', clientId: 'a', clientSecret: 'pasted-value-0123456789' } } }, 'secret not found: past...;'],
     [{ headers: { A: '{secret.a}' } }, 'works only at the end of a request header'],
     [{ '/f/**': { folder: './www', headers: { request: { A: '{secret.a}' } } } }, 'only to the upstream beside it'],
@@ -156,7 +157,7 @@ for (const [lines, message, fixed] of MISTAKES) {
     test(`${JSON.stringify(lines)} gets its fix`, async () => {
         const wrong = await check({ '/admin/**': { access: OFFICE }, ...lines });
         assert.ok(wrong.status === 1 && (wrong.stdout + wrong.stderr).includes(message), wrong.stderr);
-        assert.equal(wrong.stderr.includes('--strict allows none'), /begin with a dot|is sent as/.test(message), wrong.stderr);
+        assert.equal(wrong.stderr.includes('--strict allows none'), /begin with a dot/.test(message), wrong.stderr);
         const right = await check({ '/admin/**': { access: OFFICE }, ...fixed });
         assert.equal(right.status, 0, right.stderr);
     });

@@ -135,7 +135,7 @@ test('the last HTTPS site is deleted or kept whole, but never served in plain te
     write(gateway, { sites: undefined });
     await reload(gateway, 1, /would be served in plain text; write "sites: \{\}"/);
     assert.equal(await status(gateway, '/', 'a.localhost'), 307);
-    write(gateway, { sites: null });
+    write(gateway, { sites: {} });
     const checked = await expect(gateway, ['check', '-c', gateway.file], 0, /would delete route default\/a\.localhost/);
     assert.doesNotMatch(checked, /deleted/);
     await reload(gateway, 0, /deleted route default\/a\.localhost/);
@@ -167,11 +167,11 @@ test('a deleted document returns only if its entry changes, and the reload says 
     });
 });
 
-test('check and the reload warn about a key without a value', () => withGateway({ workers: 1 }, async (gateway) => {
-    const warnings = /sites: has no value.*"sites: \{\}"[^]*routes: has no value.*"routes: \[\]"/;
+test('check and the reload reject a key without a value', () => withGateway({ workers: 1 }, async (gateway) => {
+    const errors = /sites: has no value.*sites: \{\}[^]*routes: has no value.*routes: \[\]/;
     write(gateway, { sites: null, routes: null });
-    await expect(gateway, ['check', '-c', gateway.file], 0, warnings);
-    await reload(gateway, 0, warnings);
+    await expect(gateway, ['check', '-c', gateway.file], 1, errors);
+    await reload(gateway, 1, errors);
     write(gateway, { sites: {}, routes: [] });
     assert.doesNotMatch(await reload(gateway, 0, /reload/), /no value/);
 }));

@@ -187,14 +187,17 @@ test('values that cannot work as meant warn, with what to write', async () => {
         [module({ body: '81MB' }), /limits.body: .* to 83886080.*limits.module_body_max/],
         [module({ cpu: '2s' }), /limits.cpu: the server reduces 2000ms to 1000ms/],
         [module({ cpu: '1s', body: '80MB' })],
-        [regex({ rewrite: { path: '/$1' } }), /\$1 is sent as it is.*write \{1\}/],
         [regex({ rewrite: { path: '/{1}/$metadata' } })],
-        [header('$remote_addr'), /write \{client\}/],
-        [header('$1'), /write \{1\}/],
         [header('$5, $hostname, $')],
-        [['route', { name: 'y', paths: ['/y'], policies: { redirect: { to: 'https://$host$request_uri' } } }], /\$host is sent as it is.*redirect.scheme/],
     ])
         assert.match(await warningsOf(kind, resource), expected ?? /^\[\]$/);
+    for (const [[kind, resource], expected] of [
+        [regex({ rewrite: { path: '/$1' } }), /\$1 is no variable.*write \{1\}/],
+        [header('$remote_addr'), /write \{client\}/],
+        [header('$1'), /write \{1\}/],
+        [['route', { name: 'y', paths: ['/y'], policies: { redirect: { to: 'https://$host$request_uri' } } }], /\$host is no variable.*redirect.scheme/],
+    ])
+        assert.match((await put(kind, resource)).json.error, expected);
 });
 
 test('a shadowed domain warns', async () => {

@@ -121,6 +121,12 @@ const GUESSES = [
     ['cors: {origins: "*", credentials: true}', /list the origins$/],
     ['rawPathFallback: true', /without rawPath$/],
     ['certFile: ./none.pem', /cannot read [^;]*$/],
+    ['match: {path: /a, headers: {X-Beta: "1"}}', /when: \{headers: /],
+    ['log: false', /turning it off for a single site is not supported$/],
+    ['gzip: off', /write compress: false$/],
+    ['websockets: false', /turning that off in a site is not supported$/],
+    ['public: false', /write auth: \{users: /],
+    ['insecure: false', /verified by default/],
     ['zzz: 1', /"Common settings"/],
 ];
 
@@ -176,6 +182,7 @@ test('a setting at the top level is sent to its place', async () => {
     assert.match(output, /:8: slowStart: .*move it below a host\n/);
     assert.match(output, /:9: port: .*below the top-level key proxy\n/);
     const withoutSites = await check('upstream: localhost:3000\n');
-    assert.equal(withoutSites.status, 0);
-    assert.match(withoutSites.output, /:1: upstream: unknown key; in a site, write upstream: /);
+    assert.equal(withoutSites.status, 1);
+    assert.match((await check('tcp: {port: 5432}\n')).output, /sites serve only HTTP.*write listeners: /);
+    assert.match(withoutSites.output, /:1: upstream: unknown key; .*in a site, write upstream: /);
 });

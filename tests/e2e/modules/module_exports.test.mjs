@@ -141,13 +141,15 @@ test("a write warns when an import turns off a module's guard", async () => {
         await gateway.module(name, library);
         await gateway.module(importer, `${later} 0;`);
         assertWarning(await putRoute(name, [name, importer]));
-        assertWarning(await putModule(importer, user.replace('LIB', name)), expected);
-        assertWarning(await putModule(name, library), expected);
-        assertWarning(await putRoute(name, [name, importer]), expected);
-        assert.match(await findingsOf(name), expected ?? /^$/, user);
+        const source = user.replace('LIB', name);
+        if (skipped) {
+            assert.match((await putModule(importer, source)).json.error, expected);
+            assert.equal((await gateway.proxy(`/${name}`)).status, 403, user);
+            assertWarning(await putRoute(name, [name, importer], { tags: ['accept:handler_skipped'] }));
+        }
+        assertWarning(await putModule(importer, source));
+        assertWarning(await putModule(name, library));
         assert.equal((await gateway.proxy(`/${name}`)).status, skipped ? 200 : 403, user);
-        if (skipped === undefined) continue;
-        assertWarning(await putRoute(name, [name, importer], { tags: ['accept:handler_skipped'] }));
         assert.equal(await findingsOf(name), '');
     }
 });

@@ -5,6 +5,7 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import test, { after, before } from 'node:test';
 import { BIN, childrenOf, Gateway, SANITIZED, until, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { restoreWith } from '../lib/stored.mjs';
 
 let gateway;
 before(async () => (gateway = await new Gateway({ workers: 1, limits: { module_startup_ms: 300 }, proxy: { module_env: ['REGION'] } }).start()));
@@ -87,11 +88,9 @@ test('trials do not see each other, and survive the death of their sandboxed pro
     assert.equal((await upload('second', THROWS)).status, 400);
 });
 
-test('the configuration file, an unchanged source, a rollback and a restore only warn', () => withGateway({
-    workers: 1,
-    proxy: { init_resources: { modules: [{ name: 'old', payloadRaw: THROWS }] } },
-}, async (server) => {
-    await server.logged(/module default\/old cannot load: line 3/);
+test('an unchanged source, a rollback and a restore only warn', () => withGateway({ workers: 1 }, async (server) => {
+    await server.module('old', HANDLER);
+    await restoreWith(server, btoa(HANDLER), btoa(THROWS));
     const same = await server.admin('PUT', '/api/v1/module', { name: 'old', payloadRaw: THROWS, tags: ['changed'] });
     assert.equal(same.status, 200, same.text);
     assert.match(warningsOf(same), /cannot load: line 3/);

@@ -84,7 +84,7 @@ before(async () => {
         const target = (name, policies, more) => route(name, `/t/${name}`, { service: 'up', policies, ...more });
         await target('seen', { headers: { request: { set: VARIABLES } } }, { modules: ['show'] });
         await target('subject', { access: { clientSubject: 'CN=ada' } });
-        await target('depth', { access: { clientIntermediates: 0 } });
+        await target('depth', { access: { clientIntermediates: 0 } }, { tags: ['accept:certificate_not_required'] });
         await target('allowed', { access: { allow: [ADDRESS] } });
         await target('denied', { access: { deny: [ADDRESS] } });
         await target('checked', { auth: { forward: { url: `${url}/check`, requestHeaders: ['Client-Cert'] } } });

@@ -14,7 +14,7 @@ test('request and response headers are set, added and removed', () => withUpstre
         name: 'r', paths: ['/users/{id}'], methods: ['*'], service: 's',
         policies: {
             headers: {
-                request: { set: { 'X-User': 'user {id} of {client}', 'X-Json': '{"a": 1}' }, add: { 'X-Tag': 'b', 'X-Nothing': '{missing}' }, remove: ['cookie'] },
+                request: { set: { 'X-User': 'user {id} of {client}', 'X-Json': '{"a": 1}' }, add: { 'X-Tag': 'b', 'X-Nothing': '{request.header.Missing}' }, remove: ['cookie'] },
                 response: { set: { 'X-Frame-Options': 'DENY' }, add: { 'X-Kept': 'too' }, remove: ['Server'] },
             },
         },

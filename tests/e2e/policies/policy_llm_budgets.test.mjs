@@ -199,7 +199,7 @@ test('a response that has only keep-alive whitespace costs nothing', async () =>
 });
 
 test('what costs nothing fits a budget that is overspent', async () => {
-    await rig.route('poor', MODELS, { quota: { name: 'poor', unit: 'cost', limit: 0.0001 } });
+    await rig.route('poor', MODELS, { quota: { name: 'poor', unit: 'cost', limit: 0.0001 } }, { tags: ['accept:llm_without_price'] });
     const caller = await begin();
     const call = (model) => caller.post('/poor/v1/chat/completions', { model, max_tokens: 1 });
     assert.equal((await call('m')).status, 200);

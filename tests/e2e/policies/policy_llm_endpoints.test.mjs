@@ -88,7 +88,7 @@ test('GET /v1/models/ID describes a model that the caller may use', async () => 
 });
 
 test('options without a surcharge pass a cost budget', async () => {
-    await rig.route('paid', MODELS, { quota: { name: 'spend', unit: 'cost', limit: 10 } });
+    await rig.route('paid', MODELS, { quota: { name: 'spend', unit: 'cost', limit: 10 } }, { tags: ['accept:llm_without_price'] });
     const caller = await begin();
     for (const more of [{ service_tier: 'on_demand' }, { service_tier: 'standard' }, { service_tier: null, max_tokens: null, stream: null }, { models: [], fallbacks: [] }])
         assert.equal((await caller.post('/paid/v1/chat/completions', { model: 'm', ...more })).status, 200, JSON.stringify(more));

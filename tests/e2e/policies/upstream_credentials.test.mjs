@@ -38,7 +38,7 @@ const chat = (model) => ({ method: 'POST', body: JSON.stringify({ model, message
 test('the key of an llm target reaches no mirror and no other target', () => withServices(async ({ gateway, seen, route, send }) => {
     await gateway.put('secret', { name: 'other', data: 'second-key' });
     const first = { service: 'busy', secret: 'key' };
-    await route({ llm: { models: { one: [{ service: 'main', secret: 'key' }], keyed: [first, { service: 'main', secret: 'other' }], open: [first, { service: 'keyless' }] } } });
+    await route({ auth: false, llm: { models: { one: [{ service: 'main', secret: 'key' }], keyed: [first, { service: 'main', secret: 'other' }], open: [first, { service: 'keyless' }] } } });
     for (const [path, header, value] of [['/v1/chat/completions', 'authorization', `Bearer ${SECRET}`], ['/v1/messages', 'x-api-key', SECRET]]) {
         const [own, copy] = await send(path, chat('one'));
         assert.equal(own.headers[header], value);

@@ -5,9 +5,10 @@ import http2 from 'node:http2';
 import test, { after, before } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { assertError, invalid } from '../lib/errors.mjs';
-import { Gateway, until, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { Gateway, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { Raw } from '../lib/raw.mjs';
 import { RawUpstream, answering, response } from '../lib/upstream.mjs';
+import { restoreWith } from '../lib/stored.mjs';
 
 let gateway;
 let echo; // responds with the request's bytes
@@ -220,24 +221,25 @@ test('compression keeps Vary, validators and digests right', async () => {
     });
 });
 
-test('a rewrite that cannot work is rejected, and an unknown variable warns', async () => {
+test('a rewrite that cannot work is rejected, and so is an unknown variable', async () => {
     const item = (policies) => route('item', { paths: ['/item/{id}'], policies });
     for (const path of ['/item.php?id={id}', '/café/{id}', '/%7eada/{id}', '/a b', '/a#b', '/a/../{id}', '/a/..;/b', '/{id']) {
         assertError(await put(item({ rewrite: { path } })), invalid('policies.rewrite.path', 'invalid_value'));
     }
     assert.equal((await put(item({ rewrite: { path: '/caf%C3%A9/{id}.json', query: { set: { by: '{caller}{client}{claims.sub}' } } } }))).json.warnings, undefined);
     const unknown = { rewrite: { rewrite: { path: '/v2/{ids}' } }, headers: { headers: { request: { set: { 'X-Id': '{*}' } } } }, redirect: { redirect: { to: '/{ids}' } } };
-    for (const [name, policies] of Object.entries(unknown)) assert.match((await put(item(policies))).json.warnings[0], new RegExp(`policies\\.${name}\\.`));
+    for (const [name, policies] of Object.entries(unknown)) assert.match((await put(item(policies))).json.error, new RegExp(`policies\\.${name}\\.`));
 
-    const shared = async (value) => (await gateway.admin('PUT', '/api/v1/namespace', { name: 'default', policies: { headers: { request: { set: { 'X-Id': value } } } } })).json.warnings;
-    assert.match((await shared('{clientIp}'))[0], /\{clientIp\}/);
+    const shared = async (value) => (await gateway.admin('PUT', '/api/v1/namespace', { name: 'default', policies: { headers: { request: { set: { 'X-Id': value } } } } })).json.error;
+    assert.match(await shared('{request.clientIp}'), /\{request.clientIp\}/);
     assert.equal(await shared('{id}'), undefined);
 });
 
-test('a rewrite that an older release accepted still starts and applies again', async () => {
+test('a rewrite that an older release accepted can be written again', async () => {
     const old = { name: 'old', paths: ['/old'], methods: ['GET'], service: 'echo', policies: { rewrite: { path: '/a?b' } } };
-    await withGateway({ workers: 1, proxy: { init_resources: { services: [{ name: 'echo', urls: [echo.url] }], routes: [old] } } }, async (own) => {
-        await until('the route exists', async () => (await own.admin('GET', '/api/v1/route/old')).status === 200);
+    await withGateway({ workers: 1, services: [{ name: 'echo', urls: [echo.url] }] }, async (own) => {
+        await own.put('route', { ...old, policies: { rewrite: { path: '/a-b' } } });
+        await restoreWith(own, '/a-b', '/a?b');
         const again = await own.admin('PUT', '/api/v1/route', { ...old, tags: ['edited'] });
         assert.match(again.json.warnings[0], /policies\.rewrite\.path/);
     });

@@ -38,7 +38,7 @@ function isPlain(text: string, inFlow: boolean): boolean {
 }
 
 function scalar(given: string, inFlow: boolean): string {
-    const text = replaceEnvironment(given.split("${").join("$${"), (name) => `\${${name}}`);
+    const text = replaceEnvironment(given.replace(/\$[{(]/g, "$$$&"), (name) => `\${${name}}`);
     if (isPlain(text, inFlow)) return text;
     if (/^[ -~]*$/.test(text) && /["\\]/.test(text)) return `'${text.replaceAll("'", "''")}'`;
     const escape = (c: string): string => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`;

@@ -5,6 +5,7 @@
 
 #include "config/file/keys/keys.h"
 #include "config/model/suggestion.h"
+#include "core/base/container.h"
 #include "core/base/utf8.h"
 #include "core/codec/json/json_access.h"
 
@@ -91,6 +92,17 @@ static bool is_child_of(const char *path, const char *map)
     return strncmp(path, map, n) == 0 && path[n] == '.' && strchr(path + n + 1, '.') == NULL;
 }
 
+/* A name such as "port" means something else in each map that has it. */
+static bool is_unambiguous(const char *map, struct str name)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < keys_count; i++) {
+        const struct keys_key *k = &keys_all[i];
+        count += !keys_is_legacy(k) && str_eq_nocase(name, str_of(keys_last_name(k->path))) ? 1 : 0;
+    }
+    return count <= 1 || *map == '\0';
+}
+
 /* Returns the key that name probably means: a similar sibling in map, or a key of that name
  * elsewhere. */
 static const struct keys_key *find_suggestion(const char *map, struct str name)
@@ -119,7 +131,7 @@ static const struct keys_key *find_suggestion(const char *map, struct str name)
     }
     if (near != NULL)
         return near;
-    return elsewhere.distance == 0 ? far : NULL;
+    return elsewhere.distance == 0 && is_unambiguous(map, name) ? far : NULL;
 }
 
 static bool mentions_encryption(struct str name)
@@ -145,32 +157,76 @@ static bool is_meant_to_encrypt(const char *map, struct str name, json_t *value)
     return found;
 }
 
-bool key_names_reject_stray(const char *name, struct report *r)
+bool key_names_is_extension(struct str name)
 {
-    if (r->origins == NULL || str_starts(str_of(name), STR("x-")))
-        return false;
+    return str_starts(name, STR("x-"));
+}
+
+void key_names_report_stray(const char *name, struct report *r)
+{
     report_unknown_key(r, name, NULL,
-                       " at the top level; if it belongs to a site, indent it with plain "
-                       "spaces. Keys for YAML anchors must start with x-");
-    return true;
+                       r->origins == NULL
+                           ? "; keys for YAML anchors must start with x-"
+                           : " at the top level; if it belongs to a site, indent it with plain "
+                             "spaces. Keys for YAML anchors must start with x-");
+}
+
+/* Returns the fix for a common guess, whose name would lead to a key that means something else. */
+static const char *find_advice(const char *path)
+{
+    static const struct {
+        const char *paths;
+        const char *advice;
+    } rows[] = {
+        {"metrics.port, metrics.listen, metrics.address, metrics.host",
+         "; the admin port serves /metrics. For a port of its own, write admin: {health_port: "
+         "9100, "
+         "health_metrics: true}"},
+        {"metrics.path", "; another path than /metrics is not supported"},
+        {"metrics.enabled, metrics.enable",
+         "; metrics are on by default. To turn them off, write disable_metrics: true at the top "
+         "level"},
+        {"storage.path, storage.directory, storage.folder, storage.location",
+         "; write storage: {dir: ./data}"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        if (str_has_item(str_of(rows[i].paths), str_of(path)))
+            return rows[i].advice;
+    }
+    return NULL;
+}
+
+/* Names the keys of a map, unless they are too many to read. */
+static void report_among_siblings(const char *map, const char *path, struct report *r)
+{
+    enum { LIST_MAX = 320 };
+    struct buf rest;
+    buf_init(&rest, LIST_MAX);
+    bool fits = true;
+    for (size_t i = 0; i < keys_count && fits; i++) {
+        const struct keys_key *k = &keys_all[i];
+        if (is_child_of(k->path, map) && !keys_is_legacy(k)) {
+            fits = (rest.len > 0 ? buf_add(&rest, STR(", ")) : buf_addf(&rest, "; %s has ", map)) &&
+                   buf_add(&rest, str_of(keys_last_name(k->path)));
+        }
+    }
+    report_unknown_key(r, path, NULL, fits ? buf_cstr(&rest) : "");
+    buf_finish(&rest);
 }
 
 static void report_unknown(const char *map, const char *path, struct str name, struct report *r)
 {
     const struct keys_key *suggested = find_suggestion(map, name);
-    const char *known = suggested == NULL          ? ""
-                        : suggested->alias != NULL ? suggested->alias
-                                                   : suggested->path;
-    const char *shown = is_child_of(known, map) ? keys_last_name(known) : known;
-    const bool in_admin = str_starts(str_of(path), STR("admin."));
-    if (suggested != NULL && (in_admin || keys_is_guard(suggested))) {
-        report_unknown_key(r, path, shown, " Ignoring it would disable a protection");
-    } else if (in_admin) {
-        report_unknown_key(r, path, NULL, ": remove it; unknown keys are not allowed under admin");
-    } else if (*map == '\0' && key_names_reject_stray(path, r)) {
-        return;
+    const char *advice = find_advice(path);
+    if (advice != NULL) {
+        report_unknown_key(r, path, NULL, advice);
+    } else if (suggested != NULL) {
+        const char *known = suggested->alias != NULL ? suggested->alias : suggested->path;
+        report_unknown_key(r, path, is_child_of(known, map) ? keys_last_name(known) : known, "");
+    } else if (*map == '\0') {
+        key_names_report_stray(path, r);
     } else {
-        report_ignored_key(r, path, suggested != NULL ? shown : NULL);
+        report_among_siblings(map, path, r);
     }
 }
 
@@ -182,11 +238,10 @@ static void check_map(const char *map, json_t *object, struct report *r)
         bool whole = key_names_join(path, map, name);
         if (*map == '\0' && str_eq(name, STR("$schema"))) /* for editors */
             continue;
-        if (whole && keys_find(str_of(path)) != NULL)
+        if (key_names_is_extension(name) || (whole && keys_find(str_of(path)) != NULL))
             continue;
         if (is_meant_to_encrypt(map, name, json_object_iter_value(it))) {
-            report_unknown_key(r, path, "storage.encryption_key_file",
-                               " Ignoring it would leave secrets unencrypted");
+            report_unknown_key(r, path, "storage.encryption_key_file", "");
         } else {
             report_unknown(map, path, name, r);
         }

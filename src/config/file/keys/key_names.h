@@ -23,8 +23,10 @@ bool key_names_join(char out[KEY_NAMES_PATH_SIZE], const char *map, struct str n
 /* Returns true if name is a top-level key of the server's settings. */
 bool key_names_is_setting(const char *name);
 
-/* Rejects an unknown top-level key of a file with sites: it may be a guard that has lost its
- * indentation. Returns false if a warning is enough. */
-bool key_names_reject_stray(const char *name, struct report *r);
+/* Returns true for a key that DGate ignores, such as one for YAML anchors. */
+bool key_names_is_extension(struct str name);
+
+/* Rejects an unknown top-level key. Beside sites, it may be a guard that has lost its indentation. */
+void key_names_report_stray(const char *name, struct report *r);
 
 #endif

@@ -64,15 +64,6 @@ static bool is_source(const char *path)
                                                       : str_starts(name, STR("payload"));
 }
 
-static bool has_command(struct str text)
-{
-    for (size_t i = str_index(text, '$', 0); i < text.len; i = str_index(text, '$', i + 1)) {
-        if (str_starts(str_skip(text, i), STR("$(")))
-            return str_index(text, ')', i) < text.len;
-    }
-    return false;
-}
-
 struct expansion {
     struct report *report;
     file_tree_wants_fn wants;
@@ -114,8 +105,13 @@ static bool on_scalar(void *user, const char *path, int line, struct str text, c
     if (is_server_secret(path))
         r->variables = r->server_variables;
     r->line = line;
-    if (has_command(text))
-        report_warning(r, path, "\"$(...)\" is used literally: commands are not run");
+    if (env_expand_has_command(text) && expands_variables() &&
+        !is_truthy(environment("DG_DISABLE_SHELL_PARSER"))) {
+        report_problem(
+            r, path,
+            "$(command) is not run; put its output into a variable and write ${NAME}, or "
+            "write $$( for a literal $(");
+    }
     struct buf out;
     struct err why = {0};
     buf_init(&out, text.len + GROWTH_MAX);
@@ -173,15 +169,6 @@ static bool is_blank(struct str text)
     return true;
 }
 
-/* JSON is valid YAML, but the JSON parser accepts deeper and larger documents. */
-static bool is_json_object(struct str text)
-{
-    struct err ignored = {0};
-    json_t *value = str_starts(text, STR("{")) ? json_text_parse(text, &ignored) : NULL;
-    json_decref(value);
-    return value != NULL;
-}
-
 enum err_code file_tree_parse(struct str text, file_tree_wants_fn wants, struct report *r,
                               json_t **tree, struct value_lines **lines, struct err *e)
 {
@@ -202,7 +189,7 @@ enum err_code file_tree_parse(struct str text, file_tree_wants_fn wants, struct 
         return parse_failed(r->file, &why, e);
     if (is_blank(text))
         value = json_null();
-    else if (format == FORMAT_JSON || is_json_object(text))
+    else if (format == FORMAT_JSON || yaml_is_json(text))
         value = json_document_parse(text, on_scalar, &expansion, lines, &why);
     else
         value = yaml_parse(text, on_scalar, &expansion, lines, &why);
@@ -221,7 +208,7 @@ static bool escape_scalar(void *user, const char *path, int line, struct str tex
     (void)e;
     struct buf out;
     buf_init(&out, 2 * text.len + 1);
-    if (is_wanted(user, path) && str_contains(text, STR("${")) && env_expand_escape(text, &out))
+    if (is_wanted(user, path) && env_expand_needs_escape(text) && env_expand_escape(text, &out))
         *ret = buf_take(&out, NULL);
     buf_finish(&out);
     return true;
@@ -230,7 +217,7 @@ static bool escape_scalar(void *user, const char *path, int line, struct str tex
 /* NOLINTNEXTLINE(misc-no-recursion): the parser limits the depth */
 static bool has_variable(json_t *value)
 {
-    bool found = str_contains(json_text_str(value), STR("${"));
+    bool found = env_expand_needs_escape(json_text_str(value));
     for (size_t i = 0; !found && i < json_array_size(value); i++)
         found = has_variable(json_array_get(value, i));
     for (void *at = json_object_iter(value); !found && at != NULL;

@@ -34,24 +34,26 @@ static bool is_resource(const char *path)
            (fields_is_spelling("proxy", name) && fields_is_spelling("init_resources", second));
 }
 
-/* Earlier releases applied such a file, so even a misspelt option is no error. */
-static void warn_of_unknown(const char *key, struct report *r)
+static void report_unknown(const char *key, struct report *r)
 {
     struct suggestion s;
     suggestion_init(&s, str_of(key));
     suggestion_offer(&s, "set");
     suggestion_offer(&s, "exact");
-    report_ignored_key(r, key, s.best);
+    if (s.best != NULL)
+        report_unknown_key(r, key, s.best, "");
+    else
+        key_names_report_stray(key, r);
 }
 
-/* Warns about the keys of tree that are no settings of the server. */
+/* Rejects the keys of tree that are no settings of the server. */
 static void check_other_keys(json_t *tree, struct report *r)
 {
     if (!json_is_object(tree) && !json_is_null(tree))
         report_problem(r, "", "expected a map of lists, got %s", scalar_type_name(tree));
     json_each_member (key, value, tree) {
-        if (!key_names_is_setting(key) && !key_names_reject_stray(key, r))
-            warn_of_unknown(key, r);
+        if (!key_names_is_setting(key) && !key_names_is_extension(str_of(key)))
+            report_unknown(key, r);
     }
 }
 
@@ -253,8 +255,7 @@ static enum err_code load_file(const char *path, bool tags_files, struct resourc
                                struct err *e)
 {
     *ret = (struct resource_file){.variables = json_object()};
-    struct report r = {
-        .file = path, .strict = true, .is_applied = true, .variables = ret->variables};
+    struct report r = {.file = path, .is_applied = true, .variables = ret->variables};
     const enum err_code rc = load(path, tags_files, &r, ret, e);
     if (rc != ERR_OK && r.problems.n == 0)
         model_problems_add(&r.problems, "", "%s", e->msg);

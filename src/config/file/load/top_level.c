@@ -25,9 +25,7 @@ void top_level_check_values(json_t *tree, struct report *r)
     json_each_member (key, value, tree) {
         if (!json_is_null(value) || (!is_list(key) && !is_named(key, "sites")))
             continue;
-        report_warning(r, key,
-                       "has no value, as in a half-saved file, and counts as empty; write \"%s: "
-                       "%s\" if you mean that",
+        report_problem(r, key, "has no value, as in a half-saved file; to have none, write %s: %s",
                        key, is_list(key) ? "[]" : "{}");
     }
 }
@@ -89,7 +87,7 @@ void top_level_read(struct top_level *t, json_t *tree, struct report *r)
     json_object_foreach_safe(tree, next, key, value)
     {
         const char *similar = similar_key(key);
-        if (similar != NULL && (t->lists != NULL || r->strict) && !key_names_is_setting(key)) {
+        if (similar != NULL && !key_names_is_setting(key) && !key_names_is_extension(str_of(key))) {
             report_unknown_key(r, key, similar, "");
             (void)json_object_del(tree, key);
         }

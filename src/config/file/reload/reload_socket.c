@@ -5,11 +5,18 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "config/file/json_file.h"
 #include "config/file/reload/server_socket.h"
-#include "core/base/log_tap.h"
 #include "core/base/mem.h"
+#include "core/codec/json/json_access.h"
 
-enum { RESPONSE_MAX = 1 + LOG_TAP_MAX };
+/* UNTIL 0.4: 0.3.0 reads the outcome from a message's first byte. Its own messages have no file, and
+ * continue with log lines. */
+enum { MESSAGE_MAX = 1 + 64 * 1024 };
+static const char OUTCOME_BYTES[] = {[RELOAD_RESULT_LOST] = 'p',
+                                     [RELOAD_RESULT_REJECTED] = 'f',
+                                     [RELOAD_RESULT_UNCHANGED] = 'u',
+                                     [RELOAD_RESULT_RELOADED] = 'r'};
 
 static socklen_t make_address(const char *file, pid_t dev, struct sockaddr_un *ret)
 {
@@ -50,45 +57,70 @@ int reload_socket_connect(const char *file, pid_t dev)
     return fd >= 0 && connect(fd, (struct sockaddr *)&address, len) == 0 ? fd : fail(fd);
 }
 
-void reload_socket_send_response(int fd, enum reload_socket_outcome outcome, struct str report)
+void reload_socket_send(int fd, const json_t *response)
 {
-    struct buf b;
-    buf_init(&b, RESPONSE_MAX);
-    if (buf_addf(&b, "%c", (int)outcome))
-        (void)!buf_add(&b, report);
-    (void)send(fd, buf_str(&b).p, b.len, MSG_NOSIGNAL | MSG_DONTWAIT);
-    buf_finish(&b);
-}
-
-enum reload_socket_outcome reload_socket_read_response(int fd, struct buf *report)
-{
-    char *bytes = mem_alloc(RESPONSE_MAX);
-    ssize_t n = 0;
-    buf_init(report, RESPONSE_MAX);
-    while ((n = recv(fd, bytes, RESPONSE_MAX, 0)) < 0 && errno == EINTR)
-        continue;
-    const int first = n > 0 ? bytes[0] : 0;
-    const bool is_known = first == RELOAD_SOCKET_FAILED || first == RELOAD_SOCKET_UNCHANGED ||
-                          first == RELOAD_SOCKET_RELOADED;
-    if (is_known)
-        (void)!buf_add(report, (struct str){bytes + 1, (size_t)n - 1});
-    free(bytes);
-    return is_known ? (enum reload_socket_outcome)first : RELOAD_SOCKET_LOST;
-}
-
-int reload_socket_read_preview(int fd)
-{
-    char byte = 0;
-    int file = -1;
-    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(file))];
+    char byte = OUTCOME_BYTES[reload_result_outcome_of(response)];
+    const int file = json_file_create(response);
+    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(file))] = {0};
     struct iovec data = {&byte, 1};
     struct msghdr message = {.msg_iov = &data,
                              .msg_iovlen = 1,
                              .msg_control = control,
                              .msg_controllen = sizeof(control)};
-    const struct cmsghdr *c =
-        recvmsg(fd, &message, MSG_CMSG_CLOEXEC) > 0 ? CMSG_FIRSTHDR(&message) : NULL;
-    if (c != NULL && c->cmsg_type == SCM_RIGHTS)
+    struct cmsghdr *c = CMSG_FIRSTHDR(&message);
+    if (file < 0 || c == NULL)
+        return;
+    *c = (struct cmsghdr){
+        .cmsg_len = CMSG_LEN(sizeof(file)), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS};
+    memcpy(CMSG_DATA(c), &file, sizeof(file));
+    (void)sendmsg(fd, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
+    (void)close(file);
+}
+
+/* UNTIL 0.4 */
+static json_t *read_last_release(struct str message)
+{
+    const size_t outcome =
+        str_index((struct str){OUTCOME_BYTES, sizeof(OUTCOME_BYTES)}, message.p[0], 0);
+    if (outcome == sizeof(OUTCOME_BYTES))
+        return NULL;
+    json_t *result = reload_result_collect(-1, (enum reload_result_outcome)outcome);
+    for (struct str rest = str_skip(message, 1); rest.len > 0;) {
+        const size_t end = str_index(rest, '\n', 0);
+        const struct str line = str_slice(rest, 0, end);
+        const size_t space = str_index(line, ' ', 0);
+        json_t *text = json_text_string(str_skip(line, space < end ? space + 1 : end));
+        if (str_starts(line, STR("error: ")))
+            json_push(json_object_get(result, "problems"), json_pack("{s:o}", "message", text));
+        else
+            json_push(json_object_get(result, "warnings"), text);
+        if (str_contains(line, STR(" needs a restart: ")) ||
+            str_contains(line, STR("the file is not in effect: ")))
+            json_push(json_object_get(result, "notInEffect"), json_text_string(line));
+        rest = str_skip(rest, end < rest.len ? end + 1 : end);
+    }
+    return result;
+}
+
+json_t *reload_socket_read(int fd)
+{
+    int file = -1;
+    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(file))];
+    struct iovec data = {mem_alloc(MESSAGE_MAX), MESSAGE_MAX};
+    struct msghdr message = {.msg_iov = &data,
+                             .msg_iovlen = 1,
+                             .msg_control = control,
+                             .msg_controllen = sizeof(control)};
+    const ssize_t n = TEMP_FAILURE_RETRY(recvmsg(fd, &message, MSG_CMSG_CLOEXEC));
+    const struct cmsghdr *c = n > 0 ? CMSG_FIRSTHDR(&message) : NULL;
+    json_t *response = NULL;
+    if (c != NULL && c->cmsg_type == SCM_RIGHTS) {
         memcpy(&file, CMSG_DATA(c), sizeof(file));
-    return file;
+        response = json_file_read(file);
+        (void)close(file);
+    } else if (n > 0) {
+        response = read_last_release((struct str){data.iov_base, (size_t)n});
+    }
+    free(data.iov_base);
+    return response;
 }

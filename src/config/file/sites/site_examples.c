@@ -35,7 +35,11 @@ static const struct site_examples_row ROWS[] = {
     {.line = "modules: [{name: \"dgate:waf\", options: {url: \"http://localhost:8081\"}}]",
      .words = "waf modsecurity coraza"},
     {.line = "/api/**: localhost:4000",
-     .words = "location locations handle route routes routers path path_prefix match rule"},
+     .words = "location locations handle route routes routers path path_prefix"},
+    {.line =
+         "/app/**: {methods: [GET], when: {headers: {X-Beta: \"1\"}}, upstream: localhost:4000}",
+     .note = "a path is a key, with its other conditions below it: for example,",
+     .words = "match matches matcher rule"},
     {.line = "methods: [GET, HEAD]", .words = "limit_except allowed_methods"},
     {.line = "when: {headers: {X-Beta: \"1\"}}", .words = "if condition"},
 
@@ -64,6 +68,9 @@ static const struct site_examples_row ROWS[] = {
      .note = "tlsCaFile trusts a private CA; to accept any certificate of the upstream,",
      .words = "insecure skip_verify insecure_skip_verify tls_insecure_skip_verify tls_verify "
               "proxy_ssl_verify tls.insecure tls.skip_verify tls.insecure_skip_verify"},
+    {.note = "the upstream's certificate is verified by default: remove the key",
+     .words = "insecure.false skip_verify.false insecure_skip_verify.false tls_verify.true "
+              "proxy_ssl_verify.on"},
     {.line = "rewriteRedirects: paths", .words = "proxy_redirect proxy_cookie_path"},
     {.note = "upstream connections are reused by default: remove the key", .words = "keepalive"},
     {.line = "buffering: both",
@@ -110,7 +117,8 @@ static const struct site_examples_row ROWS[] = {
      .words = "countries country geoip geo_block"},
     {.line = "auth: {users: {admin: \"${HASH}\"}}",
      .note = "with the HASH that dgate hash-password prints,",
-     .words = "basic basic_auth auth_basic authentication login user users username password"},
+     .words = "basic basic_auth auth_basic authentication login user users username password "
+              "public.false no_auth.false skip_auth.false"},
     {.line = "auth: {users: {admin: \"${HASH}\"}, basic: {realm: Staff}}", .words = "realm"},
     {.line = "auth: {usersFile: ./htpasswd}", .words = "users_file htpasswd auth_basic_user_file"},
     {.line = "auth: {keys: {deploy: \"${API_KEY}\"}}",
@@ -206,7 +214,16 @@ static const struct site_examples_row ROWS[] = {
     {.top = "acme: {email: admin@example.com}",
      .words = "email acme_email lets_encrypt cert_resolver tls.email acme.email"},
     {.top = "proxy: {access_log: text, access_log_file: ./access.log}",
+     .note = "the access log is off by default, and one for a single site is not supported",
      .words = "log logs logging access_log file_log"},
+    {.note = "the access log is off by default; turning it off for a single site is not supported",
+     .words = "log.false log.off logs.false logs.off logging.false logging.off access_log.false "
+              "access_log.off"},
+    {.top = "listeners: [{name: db, port: 5432, protocol: tcp, namespaces: [default]}]",
+     .note =
+         "sites serve only HTTP; TCP and UDP take a listener, its port in proxy.listener_ports, a "
+         "service and a route",
+     .words = "tcp udp stream streams layer4"},
     {.top = "log_level: debug", .words = "error_log log.level logging.level"},
     {.top = "proxy: {trusted_proxies: [10.0.0.0/8]}",
      .words = "trusted_proxies trusted_ips real_ip set_real_ip_from forwarded_headers"},

@@ -61,13 +61,13 @@ void site_headers_read(json_t *headers, json_t *given, const char *place, struct
     json_each_member (name, value, given) {
         const size_t word = strspn(name, "abcdefghijklmnopqrstuvwxyz");
         if (word > 0 && name[word] >= 'A' && name[word] <= 'Z' && strcmp(name, "byStatus") != 0) {
-            report_warning(r, place,
-                           "%s is sent as a header of that name; write real names, such as "
-                           "X-Frame-Options: DENY",
+            report_problem(r, place,
+                           "%s would be sent as a header of that name; write real names, such as "
+                           "X-Frame-Options: DENY, and indent a setting like headers",
                            name);
         } else if (word == strlen(name) && str_has_item(STR("access, auth, guard"), str_of(name))) {
-            report_warning(r, place,
-                           "%s is sent as a header of that name, and guards nothing: indent it "
+            report_problem(r, place,
+                           "%s would be sent as a header, and guard nothing: indent it "
                            "like headers, or capitalize it if it is a header",
                            name);
         }

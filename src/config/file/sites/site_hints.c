@@ -100,9 +100,10 @@ static const struct site_examples_row *search_value(struct str key, json_t *valu
 {
     const struct site_examples_row *row = NULL;
     void *it = json_object_iter(value);
-    if (json_is_string(value) || json_is_false(value))
-        return site_examples_find_within(key, json_is_false(value) ? STR("false")
-                                                                   : json_text_str(value));
+    if (json_is_boolean(value))
+        return site_examples_find_within(key, json_is_true(value) ? STR("true") : STR("false"));
+    if (json_is_string(value))
+        return site_examples_find_within(key, json_text_str(value));
     /* A key that only repeats the setting, as in rateLimit: {rate: ...}, says the least. */
     const struct site_examples_row *plain = site_examples_find(key);
     for (size_t i = 0; depth > 0 && row == NULL && i < SEARCH_WIDTH; i++) {
@@ -260,10 +261,30 @@ static const char *suggest(struct str key)
     return s.best;
 }
 
+/* A feature's example turns it on, which is the opposite of a guess such as "gzip: off". */
+static bool say_off(char **message, const struct subject *s)
+{
+    const struct site_examples_row *row = find_example(s);
+    const struct str setting = site_examples_setting(row);
+    if (row == NULL || row != site_examples_find(s->key) || s->inner.len > 0 ||
+        (!json_is_false(s->value) && !str_has_item(STR("off, no, none"), json_text_str(s->value))))
+        return false;
+    if (row->line == NULL) {
+        say(message, "turning that off in a site is not supported");
+        return true;
+    }
+    const bool takes_false =
+        site_block_owner_of(setting, true, NULL) == SITE_BLOCK_POLICY ||
+        str_has_item(STR("rateLimit, redirectHttps, stripPath, guard"), setting);
+    if (takes_false)
+        say(message, "to turn that off, write %.*s: false", STR_ARG(setting));
+    return takes_false;
+}
+
 static void explain_key(char **message, const struct subject *s)
 {
-    if (say_example(message, s, find_example(s)) || say_section(message, s->key) ||
-        (s->level != IN_PATH && say_server_key(message, s->key)))
+    if (say_off(message, s) || say_example(message, s, find_example(s)) ||
+        say_section(message, s->key) || (s->level != IN_PATH && say_server_key(message, s->key)))
         return;
     const char *name = suggest(s->key);
     const struct site_examples_row *similar = site_examples_find_similar(s->key);
@@ -374,18 +395,8 @@ void site_hints_add(json_t *sites, struct report *r)
             else
                 explain_value(p, &s);
             hide_credential(p, &s);
-        } else if (sites != NULL && p->code == REPORT_UNKNOWN_KEY) {
+        } else if (path.len > 0 && p->code == REPORT_UNKNOWN_KEY) {
             explain_stray(&p->text, path, p->cause == MODEL_CAUSE_TYPO);
         }
-    }
-    for (size_t i = 0; i < r->warnings.n; i++) {
-        struct config_warning *w = &r->warnings.v[i];
-        if (w->stray_len == 0)
-            continue;
-        char *location = mem_dup(w->text, w->stray_len); /* a hint replaces the text */
-        const struct str path = after_line(r, location);
-        if (path.len > 0)
-            explain_stray(&w->text, path, false);
-        free(location);
     }
 }

@@ -387,6 +387,28 @@ static void set_rate(const struct site_inherit_route *r)
     }
 }
 
+/* "rateLimit: 0" ends the period and the burst of the limit above it, and the options that then
+ * apply to nothing. */
+static void end_rate(const struct site_inherit_route *r)
+{
+    json_t *fields = r->entry->fields;
+    const json_t *limit = site_output_member(fields, "rateLimit", NULL);
+    int64_t n = 0;
+    if (limit == NULL || !scalar_int(limit, true, &n) || n != 0)
+        return;
+    const size_t level = site_chain_source(r->path, "rateLimit");
+    const bool has_windows = site_output_member(fields, "rateWindows", NULL) != NULL;
+    for (const struct fields_field *f = NULL; fields_next(MODEL_ROUTE, FIELDS_RATE, &f);) {
+        if (strcmp(f->name, "rateWindows") != 0 && is_older(r->path, f->name, level))
+            remove_member(fields, f->name);
+    }
+    for (const struct fields_field *f = NULL; fields_next(MODEL_ROUTE, FIELDS_LIMIT_OPTION, &f);) {
+        if (!has_windows && site_output_member(fields, f->also_for, NULL) == NULL &&
+            is_older(r->path, f->name, level))
+            remove_member(fields, f->name);
+    }
+}
+
 void site_inherit_fields(const struct site_inherit_route *r)
 {
     for (size_t level = 0; level < r->path->levels.n; level++) {
@@ -398,6 +420,7 @@ void site_inherit_fields(const struct site_inherit_route *r)
         }
     }
     set_rate(r);
+    end_rate(r);
 }
 
 /* --- guards --- */

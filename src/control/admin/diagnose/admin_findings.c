@@ -163,6 +163,7 @@ static void adapt_to_source(json_t *finding)
         {"discovery_failed", "check the Service's EndpointSlices"},
         {"route_shadowed", "delete the rule, or change its matches or hostnames"},
         {"guard_gap", "change the Policy, or the rule's matches"},
+        {"known_mistake", "change the Policy, or the rule's filters"},
         {"route_open", "unless it is public, guard it with a Policy"},
     };
     const struct str check = json_text_member(finding, "check");
@@ -176,6 +177,8 @@ static void adapt_to_source(json_t *finding)
             json_put(finding, "hint", json_string(docker_hint != NULL ? docker_hint : hints[i][1]));
         }
     }
+    if (str_eq(check, STR("known_mistake"))) /* its requests do not fail */
+        findings_set_severity(finding, FINDINGS_WARNING);
     if (str_eq(check, STR("route_open")))
         findings_set_severity(finding, FINDINGS_INFO);
 }

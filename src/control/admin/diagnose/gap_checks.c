@@ -16,8 +16,8 @@ static bool report(void *user, const struct guard_gaps_finding *f)
     if (j->reported != NULL)
         (void)json_object_setn_new(j->reported, f->subject.name.p, f->subject.name.len,
                                    json_true());
-    (void)findings_add(j->findings, FINDINGS_GUARD_GAP, findings_subject_of(&f->subject), "%s: %s",
-                       f->field, f->text);
+    (void)findings_add(j->findings, f->gap != NULL ? FINDINGS_GUARD_GAP : FINDINGS_KNOWN_MISTAKE,
+                       findings_subject_of(&f->subject), "%s: %s", f->field, f->text);
     return true;
 }
 

@@ -52,12 +52,10 @@ static bool is_yaml(const struct admin_request *rq)
 {
     const struct http_header *f =
         http_head_find(&rq->x->request->headers, HTTP_HEADER_CONTENT_TYPE);
-    struct str body = text_encoding_strip_bom(buf_str(&rq->body));
-    if (f != NULL && str_contains(f->value, STR("yaml")))
+    const struct str type = f != NULL ? f->value : STR("");
+    if (str_contains(type, STR("yaml")))
         return true;
-    while (body.len > 0 && strchr(" \t\r\n", body.p[0]) != NULL)
-        body = str_skip(body, 1);
-    return !str_starts(body, STR("{")) && !str_starts(body, STR("["));
+    return !str_contains(type, STR("json")) && !yaml_is_json(buf_str(&rq->body));
 }
 
 /* Returns the body as a new object, or NULL with e filled. */

@@ -13,6 +13,7 @@
 #include "core/base/mem.h"
 #include "core/base/vec.h"
 #include "core/codec/json/json_access.h"
+#include "core/codec/json/json_members.h"
 #include "core/codec/text_encoding.h"
 #include "core/codec/yaml/yaml_error.h"
 #include "core/codec/yaml/yaml_scalar.h"
@@ -556,4 +557,14 @@ size_t yaml_memory_bound(struct str text)
     const bool may_have_aliases = str_index(text, '&', 0) < text.len;
     const size_t nodes = may_have_aliases || text.len > YAML_NODES_MAX ? YAML_NODES_MAX : text.len;
     return nodes * NODE_MEMORY + text.len + (may_have_aliases ? COPIED_MAX : 0);
+}
+
+bool yaml_is_json(struct str text)
+{
+    struct buf none;
+    buf_init(&none, sizeof("{}"));
+    const enum json_members_result result =
+        json_members_pick(text_encoding_strip_bom(text), STR(""), &none);
+    buf_finish(&none);
+    return result != JSON_MEMBERS_INVALID;
 }

@@ -31,6 +31,10 @@ json_t *yaml_parse_large(struct str text, struct err *e) __attribute__((warn_unu
 /* The same for a file of several documents, such as Kubernetes manifests. Returns an array. */
 json_t *yaml_parse_documents(struct str text, struct err *e) __attribute__((warn_unused_result));
 
+/* Returns true if text has the structure of a JSON object. The JSON parser reads it faster, and accepts tabs
+ * and deeper documents. Use it where no extension or Content-Type names JSON: all else is YAML. */
+bool yaml_is_json(struct str text);
+
 /* Returns an upper estimate of the memory for the result of yaml_parse() without on_scalar. */
 size_t yaml_memory_bound(struct str text);
 

@@ -155,12 +155,8 @@ json_t *offline_config_preview(const char *path)
     if (fd < 0)
         return NULL;
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
-    const int file = reload_socket_read_preview(fd);
+    json_t *preview = reload_socket_read(fd);
     (void)close(fd);
-    if (file < 0)
-        return NULL;
-    json_t *preview = json_file_read(file);
-    (void)close(file);
     return preview;
 }
 

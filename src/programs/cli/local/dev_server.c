@@ -11,62 +11,39 @@
 
 #include "config/file/reload/server_socket.h"
 #include "core/base/container.h"
-#include "core/codec/json/json.h"
+#include "core/base/log_tap.h"
+#include "core/codec/json/json_access.h"
 #include "programs/cli/local/server_output.h"
 #include "programs/cli/term/diag.h"
 #include "programs/cli/term/sibling.h"
 
-enum { READ_BYTES = 8192, LINE_MAX_BYTES = 1024 * 1024, POLL_MAX = 3 };
-
-/* How the supervisor announces each port. The admin API comes last. */
-static const char *const ANNOUNCEMENTS[DEV_SERVER_PORT_COUNT] = {
-    [DEV_SERVER_PORT] = "ready: proxy on ",
-    [DEV_SERVER_TLS_PORT] = "TLS on https://",
-    [DEV_SERVER_ADMIN_PORT] = "admin API on http://",
-};
-
-static bool read_port(struct str message, uint64_t *ret)
-{
-    const size_t end = str_index(message, ',', 0);
-    size_t start = end;
-    while (start > 0 && message.p[start - 1] != ':')
-        start--;
-    return str_to_u64(str_slice(message, start, end), UINT16_MAX, ret);
-}
-
-static void read_announcement(struct dev_server *s, struct str message)
-{
-    const struct str ca = STR("local CA in ");
-    if (str_starts(message, ca))
-        (void)snprintf(s->ca_file, sizeof(s->ca_file), "%.*s", STR_ARG(str_skip(message, ca.len)));
-    for (size_t i = 0; i < DEV_SERVER_PORT_COUNT; i++) {
-        uint64_t port = 0;
-        if (!str_starts(message, str_of(ANNOUNCEMENTS[i])) || !read_port(message, &port))
-            continue;
-        s->ports[i] = (int)port;
-        s->has_tls = s->has_tls || i == DEV_SERVER_TLS_PORT;
-        s->is_ready = i == DEV_SERVER_ADMIN_PORT;
-    }
-}
+enum { READ_BYTES = 8192, PIPE_READS = 8, LINE_MAX_BYTES = 1024 * 1024, POLL_MAX = 3 };
 
 static void handle_line(struct dev_server *s, struct str text)
 {
-    const struct str prefix = STR(SIBLING_SERVER ": ");
-    json_t *line =
+    json_auto_t *line =
         json_loadb(text.p, text.len, JSON_ALLOW_NUL, NULL); /* a field may repeat a key */
-    const bool is_of_supervisor = str_eq(json_text_member(line, "process"), STR("supervisor"));
-    const struct str message = json_text_member(line, "msg");
-    if (is_of_supervisor && !s->is_ready)
-        read_announcement(s, message);
-    if (is_of_supervisor && str_contains(message, STR(RELOAD_SOCKET_NEEDS_RESTART)))
-        s->needs_restart = true;
+    if (str_eq(json_text_member(line, "process"), STR("supervisor")) &&
+        str_eq(json_text_member(line, "event"), STR(RELOAD_RESULT_READY_EVENT)))
+        s->is_ready = true;
+    else if (s->held != NULL && server_output_is_server_error(line))
+        json_push_shared(s->held, line);
     else if (json_is_object(line))
-        server_output_line(s->file, line);
-    else if (str_starts(text, prefix))
-        server_output_error(s->file, str_skip(text, prefix.len));
+        server_output_line(line);
     else
         diag_note("%.*s", STR_ARG(text));
-    json_decref(line);
+}
+
+/* The log's errors are printed only if the result, which may be NULL, has none. */
+static void print_problems(struct dev_server *s, const json_t *result)
+{
+    server_output_problems(s->file, result);
+    if (json_array_size(json_object_get(result, "problems")) == 0) {
+        json_each (line, s->held)
+            server_output_line(line);
+    }
+    json_decref(s->held);
+    s->held = NULL;
 }
 
 static void reap(struct dev_server *s)
@@ -118,7 +95,7 @@ int dev_server_poll(void *user, struct pollfd *fds, nfds_t n, int timeout_ms)
 }
 
 /* Its own process group keeps the terminal's signals away, so it gets only one, from us. */
-static enum exit_status become_server(struct dev_server *s, pid_t owner, int output)
+static enum exit_status become_server(struct dev_server *s, pid_t owner, int output, int tap)
 {
     struct buf option;
     const char *args[SERVER_FILE_ARGS_MAX];
@@ -132,6 +109,10 @@ static enum exit_status become_server(struct dev_server *s, pid_t owner, int out
         (void)setenv(SERVER_SOCKET_DEV_KEY_VARIABLE, s->key, 1);
     if (s->is_fresh)
         (void)!buf_add(&option, STR(",fresh"));
+    char number[STR_DIGITS_MAX];
+    (void)snprintf(number, sizeof(number), "%d", tap);
+    (void)fcntl(tap, F_SETFD, 0);
+    (void)setenv(LOG_TAP_VARIABLE, number, 1);
     (void)setpgid(0, 0);
     (void)dup2(output, STDOUT_FILENO);
     (void)dup2(output, STDERR_FILENO);
@@ -142,14 +123,14 @@ static enum exit_status become_server(struct dev_server *s, pid_t owner, int out
     return status;
 }
 
-bool dev_server_start(struct dev_server *s)
+static bool spawn(struct dev_server *s, int tap)
 {
     char why[128];
     int ends[2] = {-1, -1};
     const pid_t owner = getpid();
-    const pid_t child = pipe2(ends, O_CLOEXEC) == 0 ? fork() : -1;
+    const pid_t child = tap >= 0 && pipe2(ends, O_CLOEXEC) == 0 ? fork() : -1;
     if (child == 0)
-        _exit((int)become_server(s, owner, ends[1]));
+        _exit((int)become_server(s, owner, ends[1], tap));
     if (child < 0)
         diag_error("cannot start the server: %s", strerror_r(errno, why, sizeof(why)));
     if (ends[1] >= 0)
@@ -160,34 +141,59 @@ bool dev_server_start(struct dev_server *s)
         return false;
     s->pid = child;
     s->output = ends[0];
-    s->has_tls = false;
-    s->ca_file[0] = '\0';
-    s->needs_restart = false;
     buf_init(&s->line, LINE_MAX_BYTES);
+    return true;
+}
+
+static void read_ready(struct dev_server *s, const json_t *ready)
+{
+    s->ports[DEV_SERVER_PORT] = (int)json_get_int(ready, "port");
+    s->ports[DEV_SERVER_ADMIN_PORT] = (int)json_get_int(ready, "adminPort");
+    s->has_tls = json_object_get(ready, "tlsPort") != NULL;
+    if (s->has_tls)
+        s->ports[DEV_SERVER_TLS_PORT] = (int)json_get_int(ready, "tlsPort");
+    (void)snprintf(s->ca_file, sizeof(s->ca_file), "%.*s",
+                   STR_ARG(json_text_member(ready, "caFile")));
+}
+
+bool dev_server_start(struct dev_server *s)
+{
     struct pollfd interrupt = {.fd = s->interrupt, .events = POLLIN};
-    while (s->pid != 0 && !s->is_ready && interrupt.revents == 0)
+    const int tap = log_tap_create();
+    s->needs_restart = false;
+    s->held = json_array();
+    const bool has_spawned = spawn(s, tap);
+    while (has_spawned && s->pid != 0 && !s->is_ready && interrupt.revents == 0)
         (void)dev_server_poll(s, &interrupt, 1, -1);
+    json_auto_t *result =
+        reload_result_collect(tap, s->is_ready ? RELOAD_RESULT_RELOADED : RELOAD_RESULT_REJECTED);
+    if (tap >= 0)
+        (void)close(tap);
+    print_problems(s, result);
+    if (s->is_ready)
+        read_ready(s, json_object_get(result, "ready"));
     return s->is_ready;
 }
 
-/* The report is not printed, because the output has the same lines. */
-enum reload_socket_outcome dev_server_reload(struct dev_server *s)
+/* The result's warnings are not printed, because the output has the same lines. */
+enum reload_result_outcome dev_server_reload(struct dev_server *s)
 {
-    enum reload_socket_outcome outcome = RELOAD_SOCKET_LOST;
-    struct buf report;
     const int fd = reload_socket_connect(s->file->path, getpid());
     if (fd < 0)
-        return outcome;
+        return RELOAD_RESULT_LOST;
     struct pollfd fds[] = {{.fd = s->interrupt, .events = POLLIN}, {.fd = fd, .events = POLLIN}};
-    s->needs_restart = false;
+    struct pollfd output = {.fd = s->output, .events = POLLIN};
+    s->held = json_array();
     while (fds[0].revents == 0 && fds[1].revents == 0)
         (void)dev_server_poll(s, fds, ARRAY_LEN(fds), -1);
-    if (fds[1].revents != 0) {
-        outcome = reload_socket_read_response(fd, &report);
-        buf_finish(&report);
-    }
+    json_auto_t *result = fds[1].revents != 0 ? reload_socket_read(fd) : NULL;
     (void)close(fd);
-    return outcome;
+    /* The server has flushed its log before the response, so the pipe has the rest. */
+    for (int i = 0; i < PIPE_READS && s->pid != 0 && poll(&output, 1, 0) > 0; i++)
+        read_output(s);
+    print_problems(s, result);
+    s->needs_restart = json_array_size(json_object_get(result, "needsRestart")) > 0;
+    return reload_result_outcome_of(result);
 }
 
 void dev_server_stop(struct dev_server *s)

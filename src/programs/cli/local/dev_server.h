@@ -29,13 +29,15 @@ struct dev_server {
     bool is_ready;
     int output;
     struct buf line; /* incomplete */
+    json_t
+        *held; /* the log's errors during a start or reload, whose result has them too; else NULL */
 };
 
 /* Starts the server, and waits. Returns true if it is ready. */
 bool dev_server_start(struct dev_server *s);
 
 /* Reloads a running server, and waits. */
-enum reload_socket_outcome dev_server_reload(struct dev_server *s);
+enum reload_result_outcome dev_server_reload(struct dev_server *s);
 
 /* Stops the server if it runs, and waits. It removes its temporary data. */
 void dev_server_stop(struct dev_server *s);

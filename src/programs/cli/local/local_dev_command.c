@@ -191,34 +191,34 @@ static bool bundle(struct dev *d)
     return ok;
 }
 
-static enum reload_socket_outcome serve(struct dev *d)
+static enum reload_result_outcome serve(struct dev *d)
 {
     struct dev_server *s = &d->server;
     if (s->pid != 0) {
-        const enum reload_socket_outcome outcome = dev_server_reload(s);
-        if (!s->needs_restart || outcome == RELOAD_SOCKET_FAILED || outcome == RELOAD_SOCKET_LOST)
+        const enum reload_result_outcome outcome = dev_server_reload(s);
+        if (!s->needs_restart || outcome == RELOAD_RESULT_REJECTED || outcome == RELOAD_RESULT_LOST)
             return outcome;
         diag_note("this change needs a restart, which clears temporary data");
         dev_server_stop(s);
     }
     if (!dev_server_start(s))
-        return RELOAD_SOCKET_FAILED;
+        return RELOAD_RESULT_REJECTED;
     print_urls(s, d->url_host);
-    return RELOAD_SOCKET_RELOADED;
+    return RELOAD_RESULT_RELOADED;
 }
 
 /* what is the trigger, such as "greet.ts saved". Returns true if the file is live. */
 static bool update(struct dev *d, const char *what)
 {
     char clock[TERMINAL_CLOCK_SIZE];
-    const enum reload_socket_outcome outcome = bundle(d) ? serve(d) : RELOAD_SOCKET_FAILED;
+    const enum reload_result_outcome outcome = bundle(d) ? serve(d) : RELOAD_RESULT_REJECTED;
     const char *text =
         d->server.is_ready ? "not live; the previous version keeps serving" : "not live";
-    const bool is_live = outcome == RELOAD_SOCKET_RELOADED || outcome == RELOAD_SOCKET_UNCHANGED;
+    const bool is_live = outcome == RELOAD_RESULT_RELOADED || outcome == RELOAD_RESULT_UNCHANGED;
     if (is_live)
         print_sites(d);
     if (is_live)
-        text = outcome == RELOAD_SOCKET_RELOADED ? "live" : "nothing changed";
+        text = outcome == RELOAD_RESULT_RELOADED ? "live" : "nothing changed";
     terminal_clock(clock);
     diag_note("%s %s: %s", clock, what, text);
     return is_live;

@@ -6,11 +6,12 @@
 #include "config/file/reload/reload_socket.h"
 #include "core/base/container.h"
 #include "core/base/mem.h"
-#include "core/codec/json/json.h"
+#include "core/codec/json/json_access.h"
 #include "programs/cli/apply/offline_config.h"
 #include "programs/cli/apply/plan_credentials.h"
 #include "programs/cli/apply/plan_effects.h"
 #include "programs/cli/client/command.h"
+#include "programs/cli/client/print.h"
 #include "programs/cli/local/server_file.h"
 #include "programs/cli/local/server_output.h"
 #include "programs/cli/term/diag.h"
@@ -36,76 +37,59 @@ static const struct usage USAGE = {
               "server or no response",
 };
 
-static void print_report(struct server_file *f, struct str report)
-{
-    while (report.len > 0) {
-        const size_t end = str_index(report, '\n', 0);
-        const struct str line = str_slice(report, 0, end);
-        const bool is_error = str_starts(line, STR("error: "));
-        if (is_error)
-            server_output_error(f, str_skip(line, STR("error: ").len));
-        else
-            diag_note("%.*s", STR_ARG(line));
-        report = str_skip(report, end < report.len ? end + 1 : end);
-    }
-}
-
-static enum exit_status print_outcome(const char *name, enum reload_socket_outcome outcome)
+static enum exit_status print_outcome(const char *name, enum reload_result_outcome outcome)
 {
     switch (outcome) {
-    case RELOAD_SOCKET_RELOADED:
+    case RELOAD_RESULT_RELOADED:
         diag_note("%s: reloaded", name);
         return EXIT_STATUS_OK;
-    case RELOAD_SOCKET_UNCHANGED:
+    case RELOAD_RESULT_UNCHANGED:
         diag_note("%s: nothing to reload", name);
         return EXIT_STATUS_OK;
-    case RELOAD_SOCKET_FAILED:
+    case RELOAD_RESULT_REJECTED:
         diag_error("%s is not reloaded; the previous configuration stays", name);
         return EXIT_STATUS_FAILED;
-    case RELOAD_SOCKET_LOST:
+    case RELOAD_RESULT_LOST:
     default:
         diag_error("the server ended or was upgraded before it responded; see its log");
         return EXIT_STATUS_UNREACHABLE;
     }
 }
 
-static enum exit_status print_result(const char *name, enum reload_socket_outcome outcome,
-                                     struct str report)
+static enum exit_status print_result(const struct server_file *f, const char *name, json_t *result)
 {
-    if (outcome != RELOAD_SOCKET_RELOADED && outcome != RELOAD_SOCKET_UNCHANGED)
+    const enum reload_result_outcome outcome = reload_result_outcome_of(result);
+    const enum global_options_format format = f->globals->format;
+    const bool needs_restart = json_array_size(json_object_get(result, "needsRestart")) > 0;
+    if (result != NULL && (format == GLOBAL_OPTIONS_JSON || format == GLOBAL_OPTIONS_YAML))
+        print_value(format, result);
+    json_each (warning, json_object_get(result, "warnings"))
+        diag_note("warning: %s", json_string_value(warning));
+    server_output_problems(f, result);
+    if (outcome == RELOAD_RESULT_REJECTED ||
+        (!needs_restart && json_array_size(json_object_get(result, "notInEffect")) == 0))
         return print_outcome(name, outcome);
-    const bool needs_restart = str_contains(report, STR(RELOAD_SOCKET_NEEDS_RESTART));
-    if (needs_restart || str_contains(report, STR(RELOAD_SOCKET_NOT_IN_EFFECT))) {
-        diag_error("%s is only partly in effect%s", name,
-                   needs_restart ? "; restart the server for the rest" : "");
-        return EXIT_STATUS_FAILED;
-    }
-    const bool has_changed = str_contains(report, STR("warning: " RELOAD_SOCKET_RESTORED)) ||
-                             str_contains(report, STR("warning: deleted ")) ||
-                             str_contains(report, STR("warning: removed from "));
-    return print_outcome(name, has_changed ? RELOAD_SOCKET_RELOADED : outcome);
+    diag_error("%s is only partly in effect%s", name,
+               needs_restart ? "; restart the server for the rest" : "");
+    return EXIT_STATUS_FAILED;
 }
 
 /* Sets *is_rejected to false if the server may use the new bundles. */
 static enum exit_status request(struct server_file *f, bool *is_rejected)
 {
-    struct buf report;
     const char *name = f->path != NULL ? f->path : "the default configuration";
     if (!server_file_bundle(f, NULL))
-        return print_outcome(name, RELOAD_SOCKET_FAILED);
+        return print_outcome(name, RELOAD_RESULT_REJECTED);
     const int fd = reload_socket_connect(f->path, 0);
     if (fd < 0) {
         diag_error("no server runs with %s", name);
         diag_hint("name the server's file with --config");
         return EXIT_STATUS_UNREACHABLE;
     }
-    const enum reload_socket_outcome outcome = reload_socket_read_response(fd, &report);
+    json_auto_t *result = reload_socket_read(fd);
     (void)close(fd);
-    *is_rejected = outcome == RELOAD_SOCKET_FAILED;
-    print_report(f, buf_str(&report));
-    const enum exit_status status = print_result(name, outcome, buf_str(&report));
-    buf_finish(&report);
-    return status;
+    *is_rejected = reload_result_outcome_of(result) == RELOAD_RESULT_REJECTED;
+    return print_result(f, name, result);
 }
 
 static void print_masked(void (*print)(const char *format, ...), const char *prefix,
@@ -127,12 +111,16 @@ static enum exit_status preview(const struct server_file *f, struct plan_effects
     }
     json_t *variables = json_object_get(p->input, "variables");
     const json_t *warnings = json_object_get(p->input, "warnings");
-    const json_t *error = json_object_get(p->input, "error");
+    const json_t *problems = json_object_get(p->input, "problems");
+    const json_t *error = json_object_get(p->input, "error"); /* UNTIL 0.4 */
     for (size_t i = 0; i < json_array_size(warnings); i++)
         print_masked(diag_note, "warning: ", json_array_get(warnings, i), variables);
     if (error != NULL)
         print_masked(diag_error, "", error, variables);
-    if (error != NULL || !offline_config_bundle(f->path, json_object_get(p->input, "after")))
+    json_each (problem, problems)
+        print_masked(diag_error, "", json_object_get(problem, "message"), variables);
+    if (error != NULL || problems != NULL ||
+        !offline_config_bundle(f->path, json_object_get(p->input, "after")))
         return EXIT_STATUS_FAILED;
     const enum exit_status status = plan_effects_of_reload(p, f->globals);
     diag_note("dry run: nothing was changed");

@@ -91,10 +91,9 @@ void server_file_init(struct server_file *f, const char *flag)
 static void forget_contents(struct server_file *f)
 {
     json_decref(f->sources);
-    json_decref(f->origins);
     json_decref(f->sites);
     json_decref(f->modules);
-    f->sources = f->modules = f->origins = f->sites = NULL;
+    f->sources = f->modules = f->sites = NULL;
 }
 
 void server_file_finish(struct server_file *f)
@@ -139,13 +138,11 @@ bool server_file_bundle(struct server_file *f, json_t *inputs)
     struct err e = {0};
     struct stat s = {0};
     forget_contents(f);
-    f->has_errors = false;
     if (f->path == NULL || stat(f->path, &s) != 0 || !S_ISREG(s.st_mode))
         return wrangler_tool_check_used(); /* a pipe can be read only once */
     (void)!resource_file_load_untagged(f->path, &file, &warnings, &problems, &e);
     f->sources = json_incref(file.sources);
     f->modules = json_incref(json_object_get(file.lists, "modules"));
-    f->origins = json_incref(file.origins);
     f->sites = json_incref(file.sites);
     if (inputs != NULL && file.sources != NULL)
         (void)json_array_extend(inputs, file.sources);

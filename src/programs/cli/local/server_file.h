@@ -26,10 +26,8 @@ struct server_file {
     bool is_given;   /* by --config or an operand */
     bool is_strict;  /* --strict */
     json_t *sources; /* as in struct resource_file; NULL before bundling */
-    json_t *origins; /* likewise */
     json_t *modules; /* the list that sources belongs to; likewise */
     json_t *sites;   /* [{"host", "tls", "port" of its listener or 0}, ...]; likewise */
-    bool has_errors; /* the server has reported one since the last bundling */
 
     /* Only in server_file_run(): */
     const struct global_options *globals;

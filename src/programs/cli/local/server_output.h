@@ -4,12 +4,15 @@
 
 #include "programs/cli/local/server_file.h"
 
-/* Prints an error of the server. A compile error gets the location in the module's source file.
- * Messages that only say that the reload failed are left out. */
-void server_output_error(struct server_file *f, struct str message);
+/* Prints the problems of a result (config/file/reload/reload_result.h). One in a module gets the
+ * location in its source file. */
+void server_output_problems(const struct server_file *f, const json_t *result);
+
+/* Returns true if a JSON line of the log is an error, and not about a request. */
+bool server_output_is_server_error(const json_t *line);
 
 /* Prints a JSON line of the access log or the server log. Of the latter, it prints only module
  * output, warnings and errors. */
-void server_output_line(struct server_file *f, const json_t *line);
+void server_output_line(const json_t *line);
 
 #endif

@@ -1,7 +1,5 @@
 #include "programs/cli/term/value_file.h"
 
-#include <string.h>
-
 #include "config/file/file_text.h"
 #include "core/codec/json/json.h"
 #include "core/codec/text_encoding.h"
@@ -9,14 +7,9 @@
 
 enum { FILE_MAX = 64 * 1024 * 1024 };
 
-/* JSON is valid YAML except for tabs, but the JSON parser gives better errors for it. */
 json_t *value_file_parse(struct str text, struct err *e)
 {
-    size_t begin = 0;
-    while (begin < text.len && strchr(" \t\r\n", text.p[begin]) != NULL)
-        begin++;
-    return str_starts(str_skip(text, begin), STR("{")) ? json_text_parse(text, e)
-                                                       : yaml_parse_large(text, e);
+    return yaml_is_json(text) ? json_text_parse(text, e) : yaml_parse_large(text, e);
 }
 
 json_t *value_file_read(const char *path, struct err *e)
@@ -29,10 +22,11 @@ json_t *value_file_read_with(const char *path, json_t *(*parse)(struct str text,
 {
     struct buf text;
     json_t *value = NULL;
+    const bool is_json = str_ends(str_of(path), STR(".json"));
     buf_init(&text, FILE_MAX);
     const enum err_code rc = file_text_read_argument(path, &text, e);
     if (rc == ERR_OK && text_encoding_check(buf_str(&text), e) == ERR_OK)
-        value = parse(buf_str(&text), e);
+        value = (is_json ? json_text_parse : parse)(buf_str(&text), e);
     if (value == NULL)
         err_context(e, "%s", path);
     buf_finish(&text);

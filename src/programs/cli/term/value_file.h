@@ -11,7 +11,7 @@
  * line 3: ...". */
 json_t *value_file_read(const char *path, struct err *e) __attribute__((warn_unused_result));
 
-/* The same with another parser. */
+/* The same with another parser, unless the extension is .json. */
 json_t *value_file_read_with(const char *path, json_t *(*parse)(struct str text, struct err *e),
                              struct err *e) __attribute__((warn_unused_result));
 

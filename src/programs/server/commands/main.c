@@ -12,6 +12,7 @@
 
 #include "config/file/config.h"
 #include "config/file/load/env_file.h"
+#include "config/file/reload/reload_result.h"
 #include "core/base/container.h"
 #include "core/base/log_tap.h"
 #include "core/base/mem.h"
@@ -19,6 +20,7 @@
 #include "core/base/version.h"
 #include "core/codec/inspector/inspector_frame.h"
 #include "core/codec/json/json.h"
+#include "core/codec/json/json_access.h"
 #include "http/tls/tls.h"
 #include "process/launch.h"
 #include "process/launch_store.h"
@@ -35,7 +37,6 @@
 #include "programs/server/offline/offline_mode.h"
 #include "programs/server/supervisor/config_file.h"
 #include "programs/server/supervisor/dev_mode.h"
-#include "programs/server/supervisor/process_slot.h"
 #include "programs/server/supervisor/readiness.h"
 #include "programs/server/supervisor/supervisor.h"
 #include "programs/server/supervisor/upgrade_check.h"
@@ -67,9 +68,9 @@ static bool parse_descriptor(const char *text, int *ret)
 static void join_log_tap(void)
 {
     int fd = -1;
-    if (parse_descriptor(getenv(PROCESS_SLOT_LOG_TAP), &fd))
+    if (parse_descriptor(getenv(LOG_TAP_VARIABLE), &fd))
         log_tap_join(fd);
-    (void)unsetenv(PROCESS_SLOT_LOG_TAP);
+    (void)unsetenv(LOG_TAP_VARIABLE);
 }
 
 /* Only control applies the file's resources. The other children read the store. */
@@ -130,13 +131,17 @@ static int run_child(const char *text)
     return status;
 }
 
-static void print_problems(const struct model_problems *problems, const struct err *e)
+/* "dgate dev" gets them in its result. */
+static void print_problems(const struct model_problems *problems, const char *flag)
 {
-    for (size_t i = 0; i < problems->n; i++)
-        (void)fprintf(stderr, "dgate-server: %s%s%s\n", problems->v[i].path,
-                      problems->v[i].path[0] != '\0' ? ": " : "", problems->v[i].text);
-    if (problems->n == 0)
-        (void)fprintf(stderr, "dgate-server: %s\n", e->msg);
+    char *file = config_find(flag);
+    for (size_t i = 0; i < problems->n; i++) {
+        json_t *problem = reload_result_problem(&problems->v[i], file);
+        if (log_tap_descriptor() < 0)
+            (void)fprintf(stderr, "dgate-server: %s\n", json_get_text(problem, "message"));
+        reload_result_add("problems", problem);
+    }
+    free(file);
 }
 
 static struct config *load_config(const struct invocation *args)
@@ -144,8 +149,7 @@ static struct config *load_config(const struct invocation *args)
     struct config *c = NULL;
     struct config_warnings warnings = {0};
     struct model_problems problems = {0};
-    struct err e = {0};
-    bool ok = config_file_load(args->file, &c, &warnings, &problems, &e) == ERR_OK;
+    const bool ok = config_file_load(args->file, &c, &warnings, &problems);
     struct log_setup setup = {.level = LOG_INFO, .process = "supervisor"};
     if (ok) {
         setup.level = args->strict ? LOG_WARN : c->log_level;
@@ -155,7 +159,7 @@ static struct config *load_config(const struct invocation *args)
     for (size_t i = 0; i < warnings.n; i++)
         log_warn("config", "%s", warnings.v[i].text);
     if (!ok)
-        print_problems(&problems, &e);
+        print_problems(&problems, args->file);
     config_warnings_finish(&warnings);
     model_problems_finish(&problems);
     return c;
@@ -174,14 +178,10 @@ static int check(struct config *c, bool is_strict)
 {
     const struct log_setup setup = {.level = LOG_WARN, .process = "check", .to_stderr = true};
     log_configure(&setup);
-    struct err e = {0};
     (void)signal(SIGCHLD, SIG_DFL); /* the caller may have ignored it */
-    const bool has_library = library_check_run(&e);
-    if (!has_library)
-        log_error("script", "%s", e.msg);
     note_env_file();
     bool has_broken_module = false;
-    bool ok = config_check_run(c, &has_broken_module) && has_library;
+    bool ok = config_check_run(c, &has_broken_module);
     const size_t warnings = log_warning_count();
     if (ok && is_strict && warnings > 0) {
         log_error("config", "%zu warning%s, and --strict allows none", warnings,
@@ -292,6 +292,8 @@ static int run(const struct invocation *args)
         (void)fprintf(stderr, "dgate-server: --local is for internal use only\n");
         return EXIT_FAILURE;
     }
+    if (args->local != NULL)
+        join_log_tap();
     if (args->strict && !args->check) {
         (void)fprintf(stderr, "dgate-server: --strict needs --check\n");
         return EXIT_FAILURE;

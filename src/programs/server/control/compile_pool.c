@@ -132,6 +132,7 @@ static void add_problem(struct model_problems *problems, const json_t *problem)
     } else if (line > 0) {
         model_problems_add(problems, "payload", "line %d, column %d: %.*s", (int)line, (int)column,
                            STR_ARG(text));
+        model_problems_set_position(problems, (int)line, (int)column);
     } else {
         model_problems_add(problems, "payload", "%.*s", STR_ARG(text));
     }

@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "config/file/keys/kubernetes_keys.h"
+#include "config/file/reload/reload_result.h"
 #include "control/admin/router/admin.h"
 #include "control/admin/status/admin_events.h"
 #include "control/cluster/cluster.h"
@@ -447,7 +448,8 @@ static void on_initialized(void *user, const struct err *e)
                   e->msg);
         defer_init(c, e);
     } else if (e != NULL) {
-        log_error("state", "%s was rejected: %s", init_resources_name(c->launch->config), e->msg);
+        reload_result_log_summary("state", "%s was rejected: %s",
+                                  init_resources_name(c->launch->config), e->msg);
         reject_config(c);
         return;
     }

@@ -27,9 +27,8 @@ static enum err_code check_ignored_lists(const struct config *c, struct model_pr
                    json_string_value(json_array_get(locations, 0)), c->storage_dir);
 }
 
-enum err_code config_file_load(const char *flag, struct config **ret,
-                               struct config_warnings *warnings, struct model_problems *problems,
-                               struct err *e)
+static enum err_code load(const char *flag, struct config **ret, struct config_warnings *warnings,
+                          struct model_problems *problems, struct err *e)
 {
     struct config *c = NULL;
     if (flag != NULL && *flag == '\0')
@@ -50,4 +49,14 @@ enum err_code config_file_load(const char *flag, struct config **ret,
     else
         config_destroy(c);
     return rc;
+}
+
+bool config_file_load(const char *flag, struct config **ret, struct config_warnings *warnings,
+                      struct model_problems *problems)
+{
+    struct err e = {0};
+    const bool ok = load(flag, ret, warnings, problems, &e) == ERR_OK;
+    if (!ok && problems->n == 0)
+        model_problems_add(problems, "", "%s", e.msg);
+    return ok;
 }

@@ -5,10 +5,8 @@
 #include "config/file/config.h"
 
 /* Finds the file (flag as in config_find()), loads it, compiles its host patterns and tests that
- * the access log can be opened. The caller owns *ret. On failure, problems has all errors; if it is
- * empty, e has the error. */
-enum err_code config_file_load(const char *flag, struct config **ret,
-                               struct config_warnings *warnings, struct model_problems *problems,
-                               struct err *e) __attribute__((warn_unused_result));
+ * the access log can be opened. The caller owns *ret. On failure, problems has all errors. */
+bool config_file_load(const char *flag, struct config **ret, struct config_warnings *warnings,
+                      struct model_problems *problems) __attribute__((warn_unused_result));
 
 #endif

@@ -8,7 +8,7 @@
 
 #include "config/file/load/module_bundles.h"
 #include "config/file/load/used_variables.h"
-#include "config/file/reload/reload_socket.h"
+#include "config/file/reload/reload_result.h"
 #include "config/file/reload/reloadable.h"
 #include "control/cluster/join/node_identity.h"
 #include "core/base/job_failures.h"
@@ -16,6 +16,7 @@
 #include "core/codec/json/json_access.h"
 #include "process/launch_store.h"
 #include "process/server_keys.h"
+#include "programs/server/start_check.h"
 #include "programs/server/supervisor/config_file.h"
 #include "programs/server/supervisor/dev_mode.h"
 #include "programs/server/supervisor/memory_plan.h"
@@ -63,42 +64,14 @@ void config_reload_report(const char *path, const char *why)
                      path, path[0] != '\0' ? ": " : "", why);
 }
 
-/* Logs the problems; each one starts with file:line. */
-static struct config *load(const char *flag)
-{
-    struct config *c = NULL;
-    struct config_warnings warnings = {0};
-    struct model_problems problems = {0};
-    struct err e = {0};
-    bool ok = config_file_load(flag, &c, &warnings, &problems, &e) == ERR_OK;
-    for (size_t i = 0; i < warnings.n; i++)
-        log_warn("config", "%s", warnings.v[i].text);
-    for (size_t i = 0; !ok && i < problems.n; i++)
-        log_error("config", "%s%s%s", problems.v[i].path, problems.v[i].path[0] != '\0' ? ": " : "",
-                  problems.v[i].text);
-    if (!ok && problems.n == 0)
-        log_error("config", "%s", e.msg);
-    if (ok)
-        job_failures_clear(&SUBJECT);
-    else if (problems.n > 0)
-        config_reload_report(problems.v[0].path, problems.v[0].text);
-    else
-        config_reload_report("", e.msg);
-    config_warnings_finish(&warnings);
-    model_problems_finish(&problems);
-    return c;
-}
-
-static void log_restart_required(const struct reloadable_deferred_list *deferred)
-{
-    for (size_t i = 0; i < deferred->n; i++)
-        log_warn("config", "%s" RELOAD_SOCKET_NEEDS_RESTART "keeping %s, the file has %s",
-                 deferred->v[i].path, deferred->v[i].running, deferred->v[i].wanted);
-    if (deferred->n > 0) {
-        job_failures_set(&SUBJECT, JOB_FAILURES_NO_RETRY,
-                         RELOAD_SOCKET_NOT_IN_EFFECT "%s needs a restart", deferred->v[0].path);
-    }
-}
+/* What a reload would do. */
+struct prepared {
+    struct config
+        *config; /* with the running values of the keys that need a restart; NULL: rejected */
+    struct config_warnings warnings;
+    json_t *problems; /* these two as in config/file/reload/reload_result.h */
+    json_t *restart;
+};
 
 /* A new redirect would lead to a port that opens only with a restart. Without it, the new site
  * would be served in plain text. "dgate dev" restarts its server itself. */
@@ -134,41 +107,111 @@ static uint32_t fit_memory(struct config *wanted, const struct launch *l)
     return workers;
 }
 
+static void add_restart(struct prepared *p, const char *key, json_t *running, json_t *wanted)
+{
+    json_push(p->restart,
+              json_pack("{s:s, s:o, s:o}", "key", key, "running", running, "wanted", wanted));
+}
+
+/* A file that needs a restart must also be able to start, as for "dgate check". */
+static enum err_code merge(struct prepared *p, struct config *wanted, const struct launch *l,
+                           struct err *e)
+{
+    struct reloadable_deferred_list deferred = {0};
+    const uint32_t workers = fit_memory(wanted, l);
+    if (workers != l->workers)
+        add_restart(p, "workers", json_sprintf("%u", l->workers),
+                    json_sprintf("auto, which gives %u", workers));
+    enum err_code rc = check_redirects(l->config, wanted, e);
+    if (rc == ERR_OK)
+        rc = reloadable_merge(l->config, wanted, &p->config, &deferred, e);
+    for (size_t i = 0; i < deferred.n; i++) {
+        add_restart(p, deferred.v[i].path, json_text_string(str_of(deferred.v[i].running)),
+                    json_text_string(str_of(deferred.v[i].wanted)));
+    }
+    if (rc == ERR_OK && deferred.n > 0 && dev_mode_owner() == 0)
+        rc = start_check_run(wanted, e);
+    if (rc == ERR_OK)
+        rc = server_keys_check(p->config, l, e);
+    reloadable_deferred_finish(&deferred);
+    return rc == ERR_OK ? start_check_processes(p->config, e) : rc;
+}
+
+/* All of a reload before its first effect. The dry run stops after it. */
+static struct prepared prepare(const char *flag, const struct launch *l)
+{
+    struct prepared p = {.problems = json_array(), .restart = json_array()};
+    struct model_problems problems = {0};
+    struct config *wanted = NULL;
+    struct err e = {0};
+    if (config_file_load(flag, &wanted, &p.warnings, &problems) &&
+        merge(&p, wanted, l, &e) != ERR_OK) {
+        model_problems_add(&problems, "", "%s", e.msg);
+        config_destroy(p.config);
+        p.config = NULL;
+        (void)json_array_clear(p.restart);
+    }
+    if (p.config != NULL)
+        config_reload_fit_fd_limit(p.config, l->workers, l->config);
+    for (size_t i = 0; i < problems.n; i++)
+        json_push(p.problems, reload_result_problem(&problems.v[i], l->config->file));
+    model_problems_finish(&problems);
+    config_destroy(wanted);
+    return p;
+}
+
+static void prepared_finish(struct prepared *p)
+{
+    config_destroy(p->config);
+    config_warnings_finish(&p->warnings);
+    json_decref(p->problems);
+    json_decref(p->restart);
+}
+
+/* "dgate dev" restarts its server itself. */
+static void log_prepared(const struct prepared *p)
+{
+    for (size_t i = 0; i < p->warnings.n; i++)
+        log_warn("config", "%s", p->warnings.v[i].text);
+    json_each (problem, p->problems)
+        reload_result_log_problem("config", json_incref(problem));
+    json_each (item, p->restart) {
+        log_write(dev_mode_owner() == 0 ? LOG_WARN : LOG_INFO, "config",
+                  "%s needs a restart: keeping %s, the file has %s", json_get_text(item, "key"),
+                  json_get_text(item, "running"), json_get_text(item, "wanted"));
+        reload_result_add("needsRestart", json_incref(item));
+    }
+    if (p->config == NULL) {
+        config_reload_report("", json_get_text(json_array_get(p->problems, 0), "message"));
+    } else if (json_array_size(p->restart) > 0) {
+        job_failures_set(&SUBJECT, JOB_FAILURES_NO_RETRY,
+                         "the file is not in effect: %s needs a restart",
+                         json_get_text(json_array_get(p->restart, 0), "key"));
+    } else {
+        job_failures_clear(&SUBJECT);
+    }
+}
+
 enum config_reload_result config_reload_load(const char *flag, const struct launch *l,
                                              struct config **ret)
 {
-    struct config *wanted = load(flag);
-    if (wanted == NULL)
-        return CONFIG_RELOAD_INVALID;
-    const uint32_t workers = fit_memory(wanted, l);
-    if (workers != l->workers)
-        log_warn("config", "workers" RELOAD_SOCKET_NEEDS_RESTART "keeping %u, auto gives %u",
-                 l->workers, workers);
-    struct reloadable_deferred_list deferred = {0};
-    struct config *merged = NULL;
     struct err e = {0};
-    enum err_code rc = check_redirects(l->config, wanted, &e);
-    if (rc == ERR_OK)
-        rc = reloadable_merge(l->config, wanted, &merged, &deferred, &e);
-    config_destroy(wanted);
-    log_restart_required(&deferred);
-    reloadable_deferred_finish(&deferred);
-    if (rc != ERR_OK) {
-        log_error("config", "%s", e.msg);
-        config_reload_report("", e.msg);
+    struct prepared p = prepare(flag, l);
+    log_prepared(&p);
+    struct config *merged = p.config;
+    p.config = NULL;
+    prepared_finish(&p);
+    if (merged == NULL)
         return CONFIG_RELOAD_INVALID;
-    }
     const bool lost_dir = merged->storage == CONFIG_STORAGE_MEMORY && !launch_store_is_named(l);
     if (lost_dir)
         self_signed_keep(merged, l->config);
-    if (server_keys_check(merged, l, &e) != ERR_OK ||
-        self_signed_fill(merged, lost_dir ? NULL : l->store_dir, &e) != ERR_OK) {
+    if (self_signed_fill(merged, lost_dir ? NULL : l->store_dir, &e) != ERR_OK) {
         log_error("config", "%s", e.msg);
         config_reload_report("", e.msg);
         config_destroy(merged);
         return CONFIG_RELOAD_INVALID;
     }
-    config_reload_fit_fd_limit(merged, l->workers, l->config);
     *ret = merged;
     if (reloadable_equal(l->config, merged))
         return CONFIG_RELOAD_UNCHANGED;
@@ -203,55 +246,37 @@ static json_t *describe_running(const struct launch *l)
     return side;
 }
 
-static json_t *describe_reload(struct config *wanted, const struct launch *l, struct err *e)
+static json_t *describe_reload(const struct prepared *p, const struct launch *l)
 {
-    struct reloadable_deferred_list deferred = {0};
-    struct config *merged = NULL;
-    json_t *preview = NULL;
     json_t *restart = json_array();
-    if (fit_memory(wanted, l) != l->workers)
-        json_push(restart, json_string("workers"));
-    if (check_redirects(l->config, wanted, e) == ERR_OK &&
-        reloadable_merge(l->config, wanted, &merged, &deferred, e) == ERR_OK &&
-        server_keys_check(merged, l, e) == ERR_OK) {
-        for (size_t i = 0; i < deferred.n; i++)
-            json_push(restart, json_string(deferred.v[i].path));
-        self_signed_keep(merged, l->config);
-        config_reload_fit_fd_limit(merged, l->workers, l->config);
-        preview = json_pack("{s:o, s:o, s:O, s:b}", "before", describe_running(l), "after",
-                            config_to_json(merged), "needsRestart", restart, "replacesWorkers",
-                            !reloadable_equal_for_workers(l->config, merged));
-    }
-    json_decref(restart);
-    config_destroy(merged);
-    reloadable_deferred_finish(&deferred);
-    return preview;
+    json_each (item, p->restart)
+        json_push_shared(restart, json_object_get(item, "key"));
+    self_signed_keep(p->config, l->config);
+    return json_pack("{s:o, s:o, s:o, s:b}", "before", describe_running(l), "after",
+                     config_to_json(p->config), "needsRestart", restart, "replacesWorkers",
+                     !reloadable_equal_for_workers(l->config, p->config));
 }
 
 json_t *config_reload_preview(const char *flag, const struct launch *l, int settings_fd)
 {
-    struct config *wanted = NULL;
-    struct config_warnings warnings = {0};
     struct err e = {0};
-    char *path = config_find(flag);
-    module_bundles_ignore(true);
-    const bool ok = config_load(path, &wanted, &warnings, NULL, &e) == ERR_OK;
-    module_bundles_ignore(false);
     struct launch running = *l;
-    running.config = ok ? config_reload_running(settings_fd, &e) : NULL;
-    json_t *preview = running.config != NULL ? describe_reload(wanted, &running, &e) : NULL;
-    config_destroy(running.config);
-    if (preview == NULL)
-        preview = json_pack("{s:o}", "error", json_text_string(str_of(e.msg)));
+    running.config = config_reload_running(settings_fd, &e);
+    if (running.config == NULL)
+        return reload_result_rejection(e.msg);
+    module_bundles_ignore(true);
+    struct prepared p = prepare(flag, &running);
+    module_bundles_ignore(false);
+    json_t *preview = p.config != NULL ? describe_reload(&p, &running)
+                                       : json_pack("{s:O}", "problems", p.problems);
     json_t *texts = json_array();
     json_t *variables = json_object();
-    for (size_t i = 0; i < warnings.n; i++)
-        json_push(texts, json_text_string(str_of(warnings.v[i].text)));
+    for (size_t i = 0; i < p.warnings.n; i++)
+        json_push(texts, json_text_string(str_of(p.warnings.v[i].text)));
     used_variables_add(variables);
     json_put(preview, "warnings", texts);
     json_put(preview, "variables", variables);
-    config_warnings_finish(&warnings);
-    config_destroy(wanted);
-    free(path);
+    prepared_finish(&p);
+    config_destroy(running.config);
     return preview;
 }

@@ -18,7 +18,7 @@ struct config *config_reload_running(int settings_fd, struct err *e);
 
 /* Returns what a reload would start from and lead to, and changes nothing: "before" as in
  * programs/server/offline/offline_mode.h, the configuration "after" without bundles, "needsRestart"
- * and "replacesWorkers"; or "error". Both have "warnings" and "variables". */
+ * and "replacesWorkers"; or "problems", as in a reload result. Both have "warnings" and "variables". */
 json_t *config_reload_preview(const char *flag, const struct launch *l, int settings_fd)
     __attribute__((warn_unused_result));
 

@@ -9,13 +9,16 @@
 #include <unistd.h>
 
 #include "config/file/keys/address.h"
+#include "config/file/reload/reload_result.h"
 #include "config/file/reload/server_socket.h"
 #include "config/model/model_listener.h"
 #include "control/acme/acme.h"
 #include "core/base/file.h"
 #include "core/base/log.h"
+#include "core/base/log_tap.h"
 #include "core/base/mem.h"
 #include "core/codec/destination.h"
+#include "core/codec/json/json_access.h"
 #include "state/store/store_dir.h"
 
 #define LOOPBACK "127.0.0.1"
@@ -211,4 +214,21 @@ void dev_mode_apply(struct config *c)
     c->limits.shutdown_delay_ms = 0;
     c->limits.shutdown_grace_ms = GRACE_MS;
     c->limits.replace_grace_ms = GRACE_MS;
+}
+
+void dev_mode_announce(const struct launch *l)
+{
+    if (dev_mode_owner() == 0)
+        return;
+    json_t *ready =
+        json_pack("{s:i, s:i, s:O*}", "port", (int)l->proxy_port, "adminPort", (int)l->admin_port,
+                  "caFile", json_object_get(l->config->local_ca, "file"));
+    if (l->config->proxy.tls.enabled)
+        json_put_int(ready, "tlsPort", l->tls_port);
+    reload_result_add("ready", ready);
+    const int tap = log_tap_end();
+    if (tap >= 0)
+        (void)close(tap);
+    log_write_fields(LOG_INFO, "server", STR("ready for dgate dev"),
+                     &(struct log_field){"event", STR(RELOAD_RESULT_READY_EVENT)}, 1);
 }

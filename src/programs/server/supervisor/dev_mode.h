@@ -6,7 +6,7 @@
 #include <limits.h>
 #include <sys/types.h>
 
-#include "config/file/config.h"
+#include "process/launch.h"
 
 /* Turns the mode on. text is "PID,PORT,TLS_PORT,ADMIN_PORT,HOST", where a port may be "auto", and
  * then perhaps ",fresh". Returns false if it is malformed, if PID is not the parent process,
@@ -22,5 +22,8 @@ void dev_mode_apply(struct config *c);
 /* Writes the user's state directory, which it creates. Returns a descriptor that locks it until it is
  * closed, or -1 if the mode is off or there can be no such directory. */
 int dev_mode_lock_state(char dir[PATH_MAX]) __attribute__((warn_unused_result));
+
+/* Completes the result of the start (config/file/reload/reload_result.h), if the mode is on. */
+void dev_mode_announce(const struct launch *l);
 
 #endif

@@ -349,13 +349,13 @@ static struct process_slot_process *spawn(struct process_slot *k)
         .on_exit = on_child_exit,
         .user = p,
     };
-    char tap[sizeof(PROCESS_SLOT_LOG_TAP "=") + STR_DIGITS_MAX];
+    char tap[sizeof(LOG_TAP_VARIABLE "=") + STR_DIGITS_MAX];
     char channel[sizeof(RELOAD_CHANNEL_VARIABLE "=") + STR_DIGITS_MAX];
     const char *env[3] = {NULL};
     size_t variables = 0;
     int pair[2] = {-1, -1};
     if (k->role == LAUNCH_CONTROL && log_tap_descriptor() >= 0) {
-        (void)snprintf(tap, sizeof(tap), PROCESS_SLOT_LOG_TAP "=%zu", spec.fd_count);
+        (void)snprintf(tap, sizeof(tap), LOG_TAP_VARIABLE "=%zu", spec.fd_count);
         fds[spec.fd_count++] = log_tap_descriptor();
         env[variables++] = tap;
     }

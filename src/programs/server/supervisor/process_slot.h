@@ -21,9 +21,6 @@ struct loop;
 struct node_segment;
 struct node_breakers;
 
-/* Environment variable of a control process: the descriptor for log_tap_join(). */
-#define PROCESS_SLOT_LOG_TAP "DGATE_LOG_TAP"
-
 /* One process in a process slot. */
 struct process_slot_process {
     struct process_slot *owner;

@@ -20,8 +20,8 @@
 #include "core/io/loop.h"
 #include "process/sandbox/sandbox.h"
 #include "process/server_keys.h"
-#include "programs/server/buffer_dir.h"
 #include "programs/server/library_check.h"
+#include "programs/server/start_check.h"
 #include "programs/server/supervisor/config_reload.h"
 #include "programs/server/supervisor/dev_mode.h"
 #include "programs/server/supervisor/handover.h"
@@ -107,8 +107,7 @@ static bool set_launch_config(struct reconfigure *r, struct config *c, struct er
     struct launch changed = *r->launch;
     int fd = -1;
     changed.config = c;
-    if (!library_check_run(e) || sandbox_check(c, e) != ERR_OK ||
-        buffer_dir_check(c, e) != ERR_OK || launch_write(&changed, &fd, e) != ERR_OK)
+    if (launch_write(&changed, &fd, e) != ERR_OK)
         return false;
     int *text = &r->shared->sockets->fds[LAUNCH_FD_SETTINGS];
     r->previous = (struct reconfigure_previous){r->launch->config, *text, r->shared->generation};
@@ -170,11 +169,11 @@ static void on_done(void *user)
         log_info("server", "upgraded from %s to %s: control and %u worker%s replaced",
                  r->upgraded_from, version_text(), workers, workers == 1 ? "" : "s");
     } else if (r->running == RECONFIGURE_RELOAD && r->is_unchanged) {
-        r->outcome = RELOAD_SOCKET_UNCHANGED;
+        r->outcome = RELOAD_RESULT_UNCHANGED;
         log_info("server", NOTHING_TO_RELOAD);
     } else if (r->running == RECONFIGURE_RELOAD && r->rolling.keeps_control) {
         const uint32_t n = r->rolling.replaced;
-        r->outcome = RELOAD_SOCKET_RELOADED;
+        r->outcome = RELOAD_RESULT_RELOADED;
         if (n == 0)
             log_info("server", "reloaded: control and the workers stay");
         else
@@ -182,11 +181,11 @@ static void on_done(void *user)
                      n == 1 ? "" : "s");
     } else if (r->running == RECONFIGURE_RELOAD && r->rolling.kept_generation != 0 &&
                r->rolling.replaced == 0) {
-        r->outcome = RELOAD_SOCKET_RELOADED;
+        r->outcome = RELOAD_RESULT_RELOADED;
         log_info("server",
                  "reloaded: control replaced; only resources changed, so the workers stay");
     } else if (r->running == RECONFIGURE_RELOAD) {
-        r->outcome = RELOAD_SOCKET_RELOADED;
+        r->outcome = RELOAD_RESULT_RELOADED;
         log_info("server", "reloaded: control and %u worker%s replaced", workers,
                  workers == 1 ? "" : "s");
     } else if (is_rollback) {
@@ -224,7 +223,7 @@ static struct process_slot_process *previous_control(const struct reconfigure *r
 /* Takes ownership of c, which may be NULL. */
 static bool replace_workers(struct reconfigure *r, struct config *c, struct err *e)
 {
-    if (c == NULL || !set_launch_config(r, c, e)) {
+    if (c == NULL || start_check_processes(c, e) != ERR_OK || !set_launch_config(r, c, e)) {
         config_destroy(c);
         return false;
     }
@@ -263,13 +262,14 @@ static void follow_static_dirs(struct reconfigure *r)
 void reconfigure_reload(struct reconfigure *r, const char *cause)
 {
     log_info("server", "reloading the configuration (%s)", cause);
-    r->outcome = RELOAD_SOCKET_FAILED;
+    r->outcome = RELOAD_RESULT_REJECTED;
     r->is_unchanged = false;
     struct config *c = NULL;
     struct err e = {0};
     switch (config_reload_load(r->flag, r->launch, &c)) {
     case CONFIG_RELOAD_INVALID:
-        log_error("server", "the configuration is not reloaded: keeping the current one");
+        reload_result_log_summary("server",
+                                  "the configuration is not reloaded: keeping the current one");
         (void)malloc_trim(0);
         return;
     case CONFIG_RELOAD_UNCHANGED:
@@ -277,7 +277,7 @@ void reconfigure_reload(struct reconfigure *r, const char *cause)
         if (c->top_level.first != NULL)
             break; /* control compares the top-level entries with the store */
         config_destroy(c);
-        r->outcome = RELOAD_SOCKET_UNCHANGED;
+        r->outcome = RELOAD_RESULT_UNCHANGED;
         log_info("server", NOTHING_TO_RELOAD);
         return;
     case CONFIG_RELOAD_CHANGED:
@@ -453,7 +453,8 @@ bool reconfigure_control_failed(struct reconfigure *r)
 {
     if (r->previous.config == NULL)
         return false;
-    log_error("server", "reload failed: control rejected the new configuration; rolling back");
+    reload_result_log_summary(
+        "server", "reload failed: control rejected the new configuration; rolling back");
     config_reload_report("", "the control process rejected it; see the log");
     roll_back(r);
     set_running(r, RECONFIGURE_NONE);

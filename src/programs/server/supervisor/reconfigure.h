@@ -3,7 +3,7 @@
 #ifndef PROGRAMS_SERVER_SUPERVISOR_RECONFIGURE_H
 #define PROGRAMS_SERVER_SUPERVISOR_RECONFIGURE_H
 
-#include "config/file/reload/reload_socket.h"
+#include "config/file/reload/reload_result.h"
 #include "process/storage_dir.h"
 #include "programs/server/supervisor/rolling_restart.h"
 
@@ -31,7 +31,7 @@ struct reconfigure {
     struct upgrade_check *check;
     enum reconfigure_kind running; /* purpose of the rolling restart */
     enum reconfigure_kind waiting;
-    enum reload_socket_outcome outcome; /* of the last reload; FAILED until it has succeeded */
+    enum reload_result_outcome outcome; /* of the last reload; REJECTED until it has succeeded */
     char *upgraded_from;                /* old version, until the upgrade completes */
     uint32_t last_generation;
     bool is_unchanged;      /* the running reload only restores resources */

@@ -8,17 +8,19 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "config/file/json_file.h"
+#include "config/file/reload/reload_socket.h"
 #include "core/base/container.h"
 #include "core/base/log_tap.h"
 #include "core/base/mem.h"
 #include "core/io/child.h"
 #include "core/io/poller.h"
-#include "process/port_channel.h"
 #include "programs/server/supervisor/config_reload.h"
 #include "programs/server/supervisor/dev_mode.h"
 
 enum { WAITING_MAX = 16, ACCEPT_BURST = 16 };
+
+#define NOT_ALLOWED "only root and the server's user may reload it"
+#define STOPS       "the server stops"
 
 struct reload_requests {
     struct reconfigure *reconfigure;
@@ -29,13 +31,15 @@ struct reload_requests {
     int waiting[WAITING_MAX]; /* clients, oldest first */
     size_t waiting_count;
     int running; /* the client whose reload runs; -1: none */
-    struct buf report;
+    int tap;     /* of that reload, once it takes no more entries; or -1 */
 };
 
-static void respond(int client, enum reload_socket_outcome outcome, struct str report)
+/* Takes ownership of response. */
+static void respond(int client, json_t *response)
 {
-    reload_socket_send_response(client, outcome, report);
+    reload_socket_send(client, response);
     (void)close(client);
+    json_decref(response);
 }
 
 /* Workers have the server's user, but a module that escapes its VM must not read reports. */
@@ -87,12 +91,8 @@ static void on_preview(void *user, int events)
         may_reload(q, client)
             ? config_reload_preview(q->reconfigure->flag, q->reconfigure->launch,
                                     q->reconfigure->shared->sockets->fds[LAUNCH_FD_SETTINGS])
-            : json_pack("{s:s}", "error", "only root and the server's user may reload it");
-    struct port_channel_fds file = {.v = {json_file_create(preview)}, .n = 1};
-    (void)port_channel_send(client, "p", 1, &file);
-    port_channel_close_fds(&file);
-    (void)close(client);
-    json_decref(preview);
+            : reload_result_rejection(NOT_ALLOWED);
+    respond(client, preview);
     (void)malloc_trim(0);
 }
 
@@ -114,14 +114,12 @@ static void on_connection(void *user, int events)
         const int client = accept4(q->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (client < 0)
             return;
-        if (!may_reload(q, client)) {
-            respond(client, RELOAD_SOCKET_FAILED,
-                    STR("error: only root and the server's user may reload it\n"));
-        } else if (q->waiting_count == WAITING_MAX) {
-            respond(client, RELOAD_SOCKET_FAILED, STR("error: too many reloads are waiting\n"));
-        } else {
+        if (!may_reload(q, client))
+            respond(client, reload_result_rejection(NOT_ALLOWED));
+        else if (q->waiting_count == WAITING_MAX)
+            respond(client, reload_result_rejection("too many reloads are waiting"));
+        else
             q->waiting[q->waiting_count++] = client;
-        }
     }
 }
 
@@ -131,8 +129,7 @@ struct reload_requests *reload_requests_create(struct reconfigure *r)
     if (fd < 0)
         return NULL;
     struct reload_requests *q = mem_alloc(sizeof(*q));
-    *q = (struct reload_requests){.reconfigure = r, .fd = fd, .running = -1};
-    buf_init(&q->report, LOG_TAP_MAX);
+    *q = (struct reload_requests){.reconfigure = r, .fd = fd, .running = -1, .tap = -1};
     q->poller = poller_create(r->shared->loop, fd, on_connection, q);
     poller_watch(q->poller, POLLER_READ);
     if (dev_mode_owner() == 0)
@@ -140,21 +137,27 @@ struct reload_requests *reload_requests_create(struct reconfigure *r)
     return q;
 }
 
-static void end_running(struct reload_requests *q, enum reload_socket_outcome outcome)
+static void close_tap(struct reload_requests *q)
 {
-    log_tap_end(&q->report);
+    if (q->tap < 0)
+        q->tap = log_tap_end();
+}
+
+static void end_running(struct reload_requests *q, enum reload_result_outcome outcome)
+{
+    close_tap(q);
     log_flush();
-    respond(q->running, outcome, buf_str(&q->report));
-    buf_finish(&q->report);
-    buf_init(&q->report, LOG_TAP_MAX);
-    q->running = -1;
+    respond(q->running, reload_result_collect(q->tap, outcome));
+    if (q->tap >= 0)
+        (void)close(q->tap);
+    q->tap = q->running = -1;
 }
 
 static void watch_running(struct reload_requests *q)
 {
     const struct reconfigure *r = q->reconfigure;
     if (r->running != RECONFIGURE_RELOAD)
-        log_tap_end(&q->report); /* what a rollback logs is not about this file */
+        close_tap(q); /* what a rollback logs is not about this file */
     if (!r->rolling.active || (r->stuck && r->running != RECONFIGURE_RELOAD))
         end_running(q, r->outcome);
 }
@@ -164,7 +167,7 @@ static void begin_next(struct reload_requests *q)
     q->running = q->waiting[0];
     q->waiting_count--;
     memmove(q->waiting, q->waiting + 1, q->waiting_count * sizeof(q->waiting[0]));
-    log_tap_begin();
+    log_tap_join(log_tap_create());
     reconfigure_reload(q->reconfigure, "dgate reload");
 }
 
@@ -185,22 +188,19 @@ bool reload_requests_is_idle(const struct reload_requests *q)
 
 void reload_requests_destroy(struct reload_requests *q)
 {
-    const struct str why = STR("error: the server stops\n");
     if (q == NULL)
         return;
     if (q->running >= 0) {
-        log_tap_end(&q->report);
-        (void)!buf_add(&q->report, why);
-        end_running(q, RELOAD_SOCKET_FAILED);
+        log_tap_add(LOG_TAP_ERROR, STR(STOPS));
+        end_running(q, RELOAD_RESULT_REJECTED);
     }
     for (size_t i = 0; i < q->waiting_count; i++)
-        respond(q->waiting[i], RELOAD_SOCKET_FAILED, why);
+        respond(q->waiting[i], reload_result_rejection(STOPS));
     if (q->preview_poller != NULL) {
         poller_destroy(q->preview_poller);
         (void)close(q->preview_fd);
     }
     poller_destroy(q->poller);
     (void)close(q->fd);
-    buf_finish(&q->report);
     free(q);
 }

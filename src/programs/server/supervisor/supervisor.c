@@ -298,8 +298,6 @@ static void announce(struct supervisor *sv)
     char *health = sockets_format("http://", config_health_hosts(c), sv->launch.health_port);
     if (c->proxy.tls.enabled)
         log_info("server", "TLS on %s", secure);
-    if (c->local_ca != NULL && dev_mode_owner() != 0)
-        log_info("server", "local CA in %s", json_get_string(c->local_ca, "file"));
     free(secure);
     if (c->admin.enabled)
         log_info("server", "admin API on %s", admin);
@@ -314,6 +312,7 @@ static void announce(struct supervisor *sv)
         log_info("server", "test server on http://%s:%" PRId64, c->test_server.host,
                  sv->launch.test_port);
     systemd_notify_ready(text);
+    dev_mode_announce(&sv->launch);
 }
 
 /* The active key must not change while a process may lack the new one, or a reload may roll

@@ -5,6 +5,7 @@
 #include <assert.h>
 
 #include "config/model/services/service_upstream.h"
+#include "config/routing/known_mistakes.h"
 #include "core/base/log.h"
 #include "core/base/now.h"
 #include "core/base/time_units.h"
@@ -226,6 +227,14 @@ enum proxy_action proxy_balancer_first(struct proxy_request *r)
         return PROXY_NEXT;
     if (r->policy != NULL && proxy_policy_upstream_error(r))
         return PROXY_JUMP;
+    struct known_mistake m __attribute__((uninitialized));
+    struct str fix = {0};
+    if (r->service->url_count == 0 && known_mistakes_of_resource(r->service->resource, &m)) {
+        (void)!arena_printf(&r->down->arena, &fix, "%s: %s", m.field, m.text);
+        return proxy_error_raise(r, PROXY_CODE_KNOWN_MISTAKE,
+                                 "the service's configuration has a mistake; see dgate doctor",
+                                 fix);
+    }
     if (r->service->url_count == 0 && service_upstream_is_discovered(r->service_model)) {
         return proxy_error_raise(r, PROXY_CODE_NO_HEALTHY_UPSTREAM,
                                  "service discovery has found no endpoint", (struct str){0});

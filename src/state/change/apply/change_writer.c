@@ -432,7 +432,8 @@ static void merge(struct change_writer *w, const struct change_writer_entry *e,
                                            json_text_string(buf_str(&removed)));
     aliases_show_list(ref.kind, &removed);
     if (removed.len > 0)
-        model_problems_add(&w->notes, "", "removed from %s: %s", label, buf_cstr(&removed));
+        model_problems_add_note(&w->notes, MODEL_CAUSE_REMOVED, "from %s: %s", label,
+                                buf_cstr(&removed));
     buf_finish(&removed);
     json_decref(last);
     model_destroy(stored);
@@ -566,8 +567,8 @@ static void prune_one(const struct prune *p, struct str key, const struct model_
         clear_record(w, key);
         return;
     }
-    model_problems_add(&w->notes, "", "deleted %s, which the file no longer has%s", label,
-                       is_mtls ? "; its clientCa no longer guards any route" : "");
+    model_problems_add_note(&w->notes, MODEL_CAUSE_DELETED, "%s, which the file no longer has%s",
+                            label, is_mtls ? "; its clientCa no longer guards any route" : "");
 }
 
 static bool on_record(void *user, struct str name, struct str value)

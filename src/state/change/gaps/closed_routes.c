@@ -6,6 +6,7 @@
 #include "core/base/log.h"
 #include "core/codec/json/json_access.h"
 #include "state/change/gaps/gap_probe.h"
+#include "state/change/gaps/stored_mistakes.h"
 #include "state/change/stored_resource.h"
 #include "state/store/store.h"
 
@@ -61,6 +62,7 @@ struct upgrade {
         VEC_OF(struct model_resource *);
     } attached;    /* those of the earlier namespaces that name a listener */
     json_t *lines; /* as a set */
+    bool has_mistakes;
 };
 
 static void report(struct upgrade *u, const struct model_route *route, const char *request,
@@ -171,6 +173,7 @@ static void check_namespace(struct upgrade *u)
     }
     for (size_t i = 0; i < u->n; i++)
         check_route(u, i, &with_hosts);
+    u->has_mistakes |= !stored_mistakes_check_routes(&u->scope);
     check_rewrites(u, &with_hosts);
     vec_finish(&with_hosts);
     gap_scope_finish(&u->scope);
@@ -248,7 +251,8 @@ bool closed_routes_check_upgrade(struct store *store)
     if (u.n > 0)
         check_namespace(&u);
     check_listeners(&u);
-    const bool has_none = json_object_size(u.lines) == 0;
+    const bool has_none =
+        stored_mistakes_check_others(u.read) && !u.has_mistakes && json_object_size(u.lines) == 0;
     json_decref(u.lines);
     vec_finish(&u);
     if (store_read_end(u.read, &e) == ERR_OK)

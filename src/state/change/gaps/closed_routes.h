@@ -15,6 +15,7 @@ bool closed_routes_check(struct gap_check *c);
 bool closed_routes_check_rewrite(struct gap_check *c, size_t guarded, bool *is_closed);
 
 /* UNTIL 0.4: logs an error for each stored route that 0.3.0 serves, and that gets 403 for any request.
+ * It also logs the stored mistakes (state/change/gaps/stored_mistakes.h).
  * Returns false if there is one. */
 bool closed_routes_check_upgrade(struct store *store) __attribute__((warn_unused_result));
 

@@ -31,11 +31,6 @@ bool gap_check_is_public(const struct model_route *route)
            route_match_clients(route->match.when) != NULL;
 }
 
-bool gap_check_needs_certificate(struct gap_scope *s, const struct model_route *route)
-{
-    return route->listeners.n == 0 && mtls_hosts_cover(&s->hosts, &route->match.hosts);
-}
-
 bool gap_check_found_identity(struct gap_check *c, const char *header, const char *ns,
                               const char *route)
 {

@@ -1,4 +1,4 @@
-/* Gap check: the state of the checks of one resource. A check returns true after it has described its
+/* Gap check: the state of the checks of one route. A check returns true after it has described its
  * first finding. Private to this folder. */
 #ifndef STATE_CHANGE_GAPS_GAP_CHECK_H
 #define STATE_CHANGE_GAPS_GAP_CHECK_H
@@ -8,15 +8,11 @@
 enum { GAP_CHECK_TEXT_SIZE = 1100 };
 
 struct gap_check {
-    /* Of a route: */
     struct gap_scope *scope;
     size_t index;
     const struct model_route *route;
     struct guard_settings settings;
     struct gap_scope_indexes guards; /* near it */
-
-    const json_t *policies; /* of the route or the namespace itself */
-    const struct model_service *service;
 
     char field[64];
     char text[GAP_CHECK_TEXT_SIZE];
@@ -31,9 +27,6 @@ struct guard_settings gap_check_namespace(const struct gap_check *c);
 
 /* Returns true if the route's tag or its condition on clients says who may use it. */
 bool gap_check_is_public(const struct model_route *route);
-
-/* Returns true if every domain that reaches the route requires a client certificate. */
-bool gap_check_needs_certificate(struct gap_scope *s, const struct model_route *route);
 
 /* Like gap_check_found(), for an identity header that a route sets. route is NULL for its namespace. */
 bool gap_check_found_identity(struct gap_check *c, const char *header, const char *ns,

@@ -1,9 +1,11 @@
 /* Guard gaps: valid configurations in which a guard or a limit lets more through than it seems to.
- * The start, check and writes warn about them, and doctor lists them.
+ * The start, check and writes warn about them, and doctor lists them. The same goes for the known mistakes
+ * (config/routing/known_mistakes.h) of stored resources.
  * docs/guides/security/guards.md names each. */
 #ifndef STATE_CHANGE_GAPS_GUARD_GAPS_H
 #define STATE_CHANGE_GAPS_GUARD_GAPS_H
 
+#include "config/routing/known_mistakes.h"
 #include "state/change/gaps/gap_scope.h"
 
 struct guard_gaps_finding {
@@ -11,6 +13,7 @@ struct guard_gaps_finding {
     const char *path; /* as in struct gap_scope_route */
     const char *field;
     const char *text; /* ends with the name of the gap */
+    const char *gap;  /* that name; NULL for a known mistake */
 };
 
 /* The finding is valid during the call. Returns false if it wants no more routes checked. */
@@ -25,5 +28,9 @@ void guard_gaps_check_written(struct gap_scope *s, guard_gaps_fn fn, void *user)
 
 /* Checks a namespace or a service. Other kinds have no gaps of their own. */
 void guard_gaps_check_resource(const struct model_resource *r, guard_gaps_fn fn, void *user);
+
+/* Like known_mistakes_of_route(), but knows where clients have certificates. */
+bool guard_gaps_find_mistake(struct gap_scope *s, const struct model_route *route,
+                             struct known_mistake *ret);
 
 #endif

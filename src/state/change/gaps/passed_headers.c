@@ -46,7 +46,7 @@ bool passed_headers_identity(struct gap_check *c)
         if (has_malformed_tag(c, IDENTITY_HEADERS_DROP) ||
             has_malformed_tag(c, IDENTITY_HEADERS_CLAIM))
             return true;
-        if (json_object_size(c->policies) > 0 && passes_identity(c, gap_check_namespace(c)))
+        if (json_object_size(c->route->policies) > 0 && passes_identity(c, gap_check_namespace(c)))
             return true;
     }
     for (size_t i = 0; i < c->guards.n; i++) {

@@ -219,16 +219,19 @@ struct route_report {
     const struct change_part *route; /* the part that puts it */
 };
 
+static bool is_new_use(const struct route_report *r, size_t index)
+{
+    return is_new_source(r->chain->parts[index]) ||
+           is_new_listing(r->route, r->chain->route->modules.v[index], CHANGE_FROM_OBJECTS);
+}
+
 static void report_in_route(void *user, size_t index, size_t other, enum change_chain_level level,
                             const char *text)
 {
     const struct route_report *r = user;
     char field[MODULE_FACTS_FIELD_SIZE];
-    (void)other;
     module_facts_field(r->chain, index, field);
-    const bool is_new =
-        is_new_source(r->chain->parts[index]) ||
-        is_new_listing(r->route, r->chain->route->modules.v[index], CHANGE_FROM_OBJECTS);
+    const bool is_new = is_new_use(r, index) || is_new_use(r, other);
     change_check_problem(list_for(r->check, level, is_new), r->route->path, field, "%s", text);
 }
 

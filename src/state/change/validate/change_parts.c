@@ -35,8 +35,6 @@ static enum change_origin origin_of(const struct change_request *request,
 {
     if (e->resource != NULL && e->resource->was_stored)
         return CHANGE_FROM_STORE;
-    if (str_eq(request->source, STR("config")))
-        return CHANGE_FROM_FILE;
     return request->is_derived ? CHANGE_FROM_OBJECTS : CHANGE_FROM_CLIENT;
 }
 

@@ -30,12 +30,10 @@ static json_t *list_of(const json_t *documents)
 static json_t *parse(struct str text, struct err *e)
 {
     json_t *value = value_file_parse(text, e);
-    if (value != NULL || !str_contains(text, STR("apiVersion")))
+    if (value != NULL)
         return value;
-    json_t *documents = yaml_parse_documents(text, e);
-    value = list_of(documents);
-    json_decref(documents);
-    return value;
+    json_auto_t *documents = yaml_parse_documents(text, e);
+    return list_of(documents);
 }
 
 json_t *manifests_read(const char *path, struct err *e)

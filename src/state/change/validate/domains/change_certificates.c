@@ -113,8 +113,8 @@ static void check_crls(const struct change_hosts_request *r, const struct change
     certificate_crl_check(str_of(ca_of(part->resource)), now_wall_ms(), &report);
     if (report.problem[0] == '\0')
         return;
-    /* Older releases accepted a malformed CRL: it must not block a start, restore or rollback. */
-    const bool is_new = change_part_is_new(part, CHANGE_FROM_FILE) &&
+    /* Older releases accepted a malformed CRL: it must not block a restart, restore or rollback. */
+    const bool is_new = change_part_is_new(part, CHANGE_FROM_STORE) &&
                         strcmp(ca_of(part->resource), ca_of(part->before)) != 0;
     if (report.malformed && is_new)
         change_check_problem(&r->result->problems, part->path, field, "%s", report.problem);

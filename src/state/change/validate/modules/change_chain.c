@@ -231,7 +231,9 @@ static void check_library(const struct chain *c, size_t index, const char *guard
             importer = i;
         }
     }
-    report(c, index, importer, CHANGE_CHAIN_WARNING,
+    if (model_strings_has(&c->route->tags, "accept:handler_skipped"))
+        return;
+    report(c, index, importer, CHANGE_CHAIN_ERROR_IF_NEW,
            "module \"%s\" is a library because \"%s\" imports it, so its %s never runs: move what "
            "they share to a third module, or import the handler too",
            name_of(c, index), name_of(c, importer),

@@ -86,9 +86,11 @@ static void on_compiled(void *user, json_t *json, struct model_problems *problem
         log_warn("change", "%s: keeping the compiled form from an earlier version: %s", e->label.p,
                  problems->v[0].text);
     } else if (problems != NULL && problems->n > 0) {
-        for (size_t i = 0; i < problems->n; i++)
+        for (const struct model_problem *p = problems->v; p < problems->v + problems->n; p++) {
             CHANGE_CHECK_PROBLEM_AS(&c->result->problems, MODEL_PROBLEM_COMPILE_ERROR, e->path,
-                                    problems->v[i].path, "%s", problems->v[i].text);
+                                    p->path, "%s", p->text);
+            model_problems_set_position(&c->result->problems, p->line, p->column);
+        }
     } else if (c->result->error.code == ERR_OK) {
         const char *why = error != NULL ? error->msg : "no compiler is available";
         enum err_code code = error != NULL && error->code != ERR_OK ? error->code : ERR_UNAVAILABLE;

@@ -10,15 +10,18 @@
 enum { TEXT_MAX = 4096 };
 
 /* Formats the location as that of a compile error. */
-static void add_problem(struct buf *text, const json_t *problem)
+static void add_problem(struct change_part *part, struct buf *text, const json_t *problem)
 {
     const struct str file = json_text_member(problem, "file");
     const int line = (int)json_get_int(problem, "line");
     const int column = (int)json_get_int(problem, "column");
-    if (file.len > 0)
+    if (file.len > 0) {
         (void)!buf_addf(text, "%.*s:%d:%d: ", STR_ARG(file), line, column);
-    else if (line > 0)
+    } else if (line > 0) {
         (void)!buf_addf(text, "line %d, column %d: ", line, column);
+        part->load_line = line;
+        part->load_column = column;
+    }
     (void)!buf_add(text, json_text_member(problem, "text"));
 }
 
@@ -44,7 +47,7 @@ void change_trial_record(struct change_part *part, const json_t *problems, const
     if (error != NULL)
         (void)!buf_addf(&text, "%s; its top-level code was not checked", error->msg);
     else
-        add_problem(&text, json_array_get(problems, 0));
+        add_problem(part, &text, json_array_get(problems, 0));
     if (error == NULL && known != NULL) /* often the cause, as with addEventListener() */
         (void)!buf_addf(&text, "; the module %s", known);
     part->load_problem = mem_strdup(buf_cstr(&text));
@@ -54,7 +57,7 @@ void change_trial_record(struct change_part *part, const json_t *problems, const
 
 static bool is_new_source(const struct change_part *p)
 {
-    return change_part_is_new(p, CHANGE_FROM_FILE) &&
+    return change_part_is_new(p, CHANGE_FROM_STORE) &&
            (p->before == NULL ||
             strcmp(p->before->module.payload, p->resource->module.payload) != 0);
 }
@@ -88,11 +91,12 @@ void change_trial_check(struct change_view *v, const struct change_part *parts, 
         if (p->is_load_unknown) {
             change_check_problem(&result->warnings, p->path, "payload", "%s", p->load_problem);
         } else if (!is_new_source(p)) {
-            change_check_problem(&result->warnings, p->path, "payload",
-                                 "%s" CHANGE_TRIAL_CANNOT_LOAD "%s", p->label.p, p->load_problem);
+            CHANGE_CHECK_PROBLEM_AS(&result->warnings, MODEL_PROBLEM_COMPILE_ERROR, p->path,
+                                    "payload", "%s cannot load: %s", p->label.p, p->load_problem);
         } else {
             CHANGE_CHECK_PROBLEM_AS(&result->problems, MODEL_PROBLEM_COMPILE_ERROR, p->path,
                                     "payload", "%s", p->load_problem);
+            model_problems_set_position(&result->problems, p->load_line, p->load_column);
         }
     }
 }

@@ -10,12 +10,9 @@
  * compiled form, where change_chain.h finds it. */
 void change_trial_record(struct change_part *part, const json_t *problems, const struct err *error);
 
-/* Adds a problem for each module that failed its trial. It is a warning if the source is unchanged,
- * stored, or in the configuration file. */
+/* Adds a problem for each module that failed its trial. It is a warning if the source is unchanged or
+ * was stored. Both have the code MODEL_PROBLEM_COMPILE_ERROR. */
 void change_trial_check(struct change_view *v, const struct change_part *parts, size_t n,
                         struct change_result *result);
-
-/* Follows the module in such a warning. */
-#define CHANGE_TRIAL_CANNOT_LOAD " cannot load: "
 
 #endif

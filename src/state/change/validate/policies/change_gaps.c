@@ -38,6 +38,7 @@ struct check {
     struct gap_scope scope;
     json_t
         *seen; /* the keys of the stored routes in the scope, and the terms that were looked up */
+    bool has_all_domains;
     bool has_guards; /* a route in the scope is a guard */
     unsigned inputs; /* those of its routes that the request changes */
     size_t budget;   /* of the running scan */
@@ -340,6 +341,50 @@ static unsigned inputs_of(const struct change_part *part)
     return part->ref.kind == MODEL_ROUTE && part->command == CHANGE_PUT ? GAP_SCOPE_RESOURCE : 0;
 }
 
+static void reject_mistake(const struct check *c, const char *path, const char *label,
+                           const struct known_mistake *m)
+{
+    change_check_problem(&c->request->result->problems, path, m->field, "%s: %s", label, m->text);
+}
+
+/* The scope begins with a sample of the domains, which may lack the one with a client CA. */
+static bool has_mistake(struct check *c, const struct model_route *route, struct known_mistake *m)
+{
+    if (guard_claim_is_provided(route) || !guard_gaps_find_mistake(&c->scope, route, m))
+        return false;
+    if (!m->unless_certificate || c->has_all_domains)
+        return true;
+    c->has_all_domains = true;
+    scan(c, MODEL_DOMAIN, c->ns, SIZE_MAX, on_domain);
+    return guard_gaps_find_mistake(&c->scope, route, m);
+}
+
+/* Rejects a written route with a mistake, and a namespace that gives a route one. ns may be NULL. */
+static void reject_mistakes_of_routes(struct check *c, const struct change_part *ns)
+{
+    const struct model_namespace *before =
+        ns != NULL && ns->before != NULL ? &ns->before->namespace : NULL;
+    for (size_t i = 0; i < c->scope.n && c->request->result->problems.n < WARNINGS_MAX; i++) {
+        const struct model_route *route = c->scope.v[i].model;
+        const struct model_ref ref = {
+            .kind = MODEL_ROUTE, .ns = c->ns, .name = str_of(route->name)};
+        char label[MODEL_LABEL_SIZE];
+        struct known_mistake m;
+        struct known_mistake old;
+        const struct change_part *part = (c->scope.v[i].inputs & GAP_SCOPE_RESOURCE) != 0
+                                             ? change_view_entry(c->request->view, &ref)
+                                             : NULL;
+        const bool is_written = part != NULL && change_part_is_new(part, CHANGE_FROM_STORE);
+        if ((!is_written && ns == NULL) || !has_mistake(c, route, &m))
+            continue;
+        model_ref_label(&ref, label);
+        if (is_written)
+            reject_mistake(c, part->path, label, &m);
+        else if (!known_mistakes_of_route((struct guard_settings){route, before}, &old))
+            reject_mistake(c, ns->path, label, &m);
+    }
+}
+
 static void warn_of_routes(struct check *c)
 {
     if (c->request->is_config || c->warnings > WARNINGS_MAX || c->request->result->problems.n > 0)
@@ -355,6 +400,8 @@ static void check_group(struct check *c, const struct group *g)
 {
     unsigned inputs = 0;
     bool had_client_ca = false;
+    const struct change_part *new_namespace = NULL;
+    c->has_all_domains = false;
     c->ns = g->ns;
     c->scope = (struct gap_scope){.read = change_view_read(c->request->view),
                                   .find_decoded = find_decoded,
@@ -365,6 +412,9 @@ static void check_group(struct check *c, const struct group *g)
         const struct change_part *part = g->v[i];
         if (change_hosts_is_written(c->request, part))
             inputs |= is_sensitive_service(c, part) ? GAP_SCOPE_SERVICE : inputs_of(part);
+        if (change_part_is(part, CHANGE_PUT, MODEL_NAMESPACE) &&
+            change_part_is_new(part, CHANGE_FROM_STORE))
+            new_namespace = part;
         had_client_ca |= part->ref.kind == MODEL_DOMAIN && has_client_ca(part->before);
         if (change_part_is(part, CHANGE_PUT, MODEL_DOMAIN))
             gap_scope_add_domain(&c->scope, &part->resource->domain);
@@ -382,6 +432,7 @@ static void check_group(struct check *c, const struct group *g)
         if (c->needs_all)
             add_routes(c, g, false);
         guard_gaps_check_written(&c->scope, on_closed, c);
+        reject_mistakes_of_routes(c, new_namespace);
         warn_of_routes(c);
     }
     gap_scope_finish(&c->scope);
@@ -392,8 +443,12 @@ static void check_group(struct check *c, const struct group *g)
 
 static void check_resource(struct check *c, const struct change_part *part)
 {
+    struct known_mistake m;
     c->path = part->path;
-    guard_gaps_check_resource(part->resource, on_gap, c);
+    if (!change_part_is_new(part, CHANGE_FROM_STORE))
+        guard_gaps_check_resource(part->resource, on_gap, c);
+    else if (known_mistakes_of_resource(part->resource, &m))
+        reject_mistake(c, part->path, part->label.p, &m);
 }
 
 static struct str namespace_of(const struct change_part *part)
@@ -412,7 +467,7 @@ static int compare(const void *a, const void *b)
 void change_gaps_check(const struct change_hosts_request *r, struct validation_cache *facts,
                        struct route_index *routes, const struct change_server *server)
 {
-    struct check c = {.request = r, .facts = facts, .index = routes, .server = server};
+    struct check c = {.request = r, .facts = facts, .index = routes, .server = server, .path = ""};
     struct {
         VEC_OF(const struct change_part *);
     } parts = {0};
@@ -421,7 +476,7 @@ void change_gaps_check(const struct change_hosts_request *r, struct validation_c
     for (size_t i = 0; i < r->n; i++) {
         const struct change_part *part = &r->parts[i];
         const enum model_kind kind = part->ref.kind;
-        if (!r->is_config && part->command == CHANGE_PUT && change_hosts_is_written(r, part))
+        if (part->command == CHANGE_PUT && change_hosts_is_written(r, part))
             check_resource(&c, part);
         if (kind == MODEL_NAMESPACE || kind == MODEL_DOMAIN || kind == MODEL_ROUTE ||
             kind == MODEL_SERVICE)

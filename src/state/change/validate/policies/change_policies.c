@@ -75,11 +75,11 @@ struct target_check {
     const struct change_part *part;
 };
 
-/* Returns false for a start, restore or rollback, and for a reference that is already stored. */
+/* Returns false for a restore or rollback, and for a reference that is already stored. */
 static bool is_new_reference(const struct target_check *c, const char *path)
 {
     const struct change_part *e = c->part;
-    return change_part_is_new(e, CHANGE_FROM_FILE) &&
+    return change_part_is_new(e, CHANGE_FROM_STORE) &&
            (e->before == NULL || !json_equal(policies_value_at(*policies_of(e->before), path),
                                              policies_value_at(*policies_of(e->resource), path)));
 }

@@ -87,12 +87,12 @@ static void find_service(void *user, enum model_kind kind, const char *name, con
 }
 
 /* The owner may have withdrawn its consent since the reference was written. That must not prevent a
- * start, a restore, a rollback or a change of other fields. */
+ * restart, a restore, a rollback or a change of other fields. */
 static bool may_dangle(const struct shared_check *c, const char *name)
 {
     const struct change_part *e = c->part;
     struct search s = {.name = name};
-    if (!change_part_is_new(e, CHANGE_FROM_FILE))
+    if (!change_part_is_new(e, CHANGE_FROM_STORE))
         return true;
     if (e->before != NULL)
         policies_each_reference(*policies_of(e->before), find_service, &s);

@@ -514,26 +514,18 @@ static void test_all_problems_at_once(void **state)
     assert_non_null(strstr(o.problems, "proxy.port: expected"));
     assert_non_null(strstr(o.problems, "admin.port: must be"));
     assert_non_null(strstr(o.problems, "c.yaml:4: a: environment variable NOT_SET_ANYWHERE"));
-    assert_non_null(strstr(o.e.msg, "(and 3 more)"));
-    assert_non_null(strstr(o.warnings, "c.yaml:4: a: unknown key"));
+    assert_non_null(strstr(o.e.msg, "(and 4 more)"));
+    assert_non_null(strstr(o.problems, "c.yaml:4: a: unknown key"));
     finish(&o);
 }
 
-static void test_unknown_keys(void **state)
+static void test_keys_without_effect(void **state)
 {
     (void)state;
     static const struct {
         const char *text;
         const char *warning;
     } rows[] = {
-        {"proxy:\n  prot: 1", "c.yaml:2: proxy.prot: unknown key; did you mean port?"},
-        {"stroage: {dir: x}", "c.yaml:1: stroage: unknown key; did you mean storage?"},
-        {"storage: {read_only: true}", "unknown key; did you mean admin.read_only?\n"},
-        {"init_resources: {}", "init_resources: unknown key; did you mean proxy.init_resources?"},
-        {"colour: red", "colour: unknown key\n"},
-        {"\"a.b\": 1", "a.b: unknown key"},
-        {"proxy: {init_resources: {route: []}}", "init_resources.route: unknown key; did you mean "
-                                                 "routes?"},
         {"log_color: true", "c.yaml:1: log_color: has no effect: the log has no colours"},
         {"Logger: {level: 1}",
          "Logger: has no effect: only log_level and log_json are configurable"},
@@ -544,7 +536,8 @@ static void test_unknown_keys(void **state)
          "cluster.mode: has no effect: every cluster uses Raft"},
         {"cluster: {mode: simple, node_id: 1}",
          "cluster.node_id: has no effect without cluster.enabled"},
-        {"storage: {dir: \"$(date)\"}", "storage.dir: \"$(...)\" is used literally: commands are"},
+        {"stats?: {enable_request_stats: true}", "stats?: has no effect"},
+        {"proxy: {enable_console_logger: true}", "enable_console_logger: has no effect"},
     };
     for (size_t i = 0; i < ARRAY_LEN(rows); i++)
         expect_warning(rows[i].text, rows[i].warning);
@@ -554,13 +547,13 @@ static void test_unknown_keys(void **state)
 static void test_guards_without_value(void **state)
 {
     (void)state;
-    expect_warning("proxy:\n  allow_list:\n  # - 10.0.0.0/8\n  port: 80\n",
-                   "c.yaml:2: proxy.allow_list: has no value, so it restricts nothing");
-    expect_warning("proxy: {allowedDomains: null}", "proxy.allowed_domains: has no value");
-    expect_warning("proxy: {rate_limit: }", "proxy.rate_limit: has no value");
+    expect_problem("proxy:\n  allow_list:\n  # - 10.0.0.0/8\n  port: 80\n",
+                   "c.yaml:2: proxy.allow_list: has no value, so it would restrict nothing");
+    expect_problem("proxy: {allowedDomains: null}", "proxy.allowed_domains: has no value");
+    expect_problem("proxy: {rate_limit: }", "proxy.rate_limit: has no value");
     config_destroy(
         load_good("proxy:\nadmin: {port: null}\nlimits: {client_connections: null}\ntags:"));
-    config_destroy(load_good("proxy: {allow_list: [], global_headers: null}"));
+    config_destroy(load_good("proxy: {allow_list: [], global_headers: null, x-a: 1}\nx-b: $$(a)"));
 }
 
 static void test_tls_without_effect(void **state)
@@ -577,8 +570,8 @@ static void test_tls_without_effect(void **state)
     finish(&o);
 }
 
-/* Failing to start is better than running without a guard. */
-static void test_misspelt_guards(void **state)
+/* Failing to start is better than running with another meaning. */
+static void test_known_mistakes(void **state)
 {
     (void)state;
     static const struct {
@@ -586,7 +579,21 @@ static void test_misspelt_guards(void **state)
         const char *problem;
     } rows[] = {
         {"proxy:\n  allowlist: [10.0.0.0/8]", "c.yaml:2: proxy.allowlist: unknown key; did you "
-                                              "mean allow_list? Ignoring it would disable"},
+                                              "mean allow_list?"},
+        {"proxy:\n  prot: 1", "c.yaml:2: proxy.prot: unknown key; did you mean port?"},
+        {"stroage: {dir: x}", "c.yaml:1: stroage: unknown key; did you mean storage?"},
+        {"storage: {read_only: true}", "unknown key; did you mean admin.read_only?\n"},
+        {"init_resources: {}", "init_resources: unknown key; did you mean proxy.init_resources?"},
+        {"colour: red", "colour: unknown key"},
+        {"\"a.b\": 1", "a.b: unknown key"},
+        {"proxy: {init_resources: {route: []}}", "init_resources.route: unknown key; did you mean "
+                                                 "routes?"},
+        {"storage: {dir: \"$(date)\"}", "storage.dir: $(command) is not run"},
+        {"storage: {path: a}", "write storage: {dir: "},
+        {"storage: {zzz: a}", "unknown key; storage has type, dir, "},
+        {"metrics: {port: 9100}", "health_metrics: true"},
+        {"otlp: {endpoint: \"http://a\", headers: {Content-Encoding: gzip}}",
+         "remove Content-Encoding"},
         {"allow_list: [10.0.0.0/8]", "allow_list: unknown key; did you mean proxy.allow_list?"},
         {"prxy: {}", "c.yaml:1: prxy: unknown key; did you mean proxy?"},
         {"amdin: {}", "amdin: unknown key; did you mean admin?"},
@@ -599,8 +606,7 @@ static void test_misspelt_guards(void **state)
         {"proxy: {disable_private_ips: true}",
          "did you mean proxy.client_transport.disable_private_ips?"},
         {"limits: {header_timeout: 5s}", "limits.header_timeout: unknown key; did you mean header"},
-        {"admin: {colour: red}",
-         "admin.colour: unknown key: remove it; unknown keys are not allowed"},
+        {"admin: {colour: red}", "admin.colour: unknown key"},
         {"admin: {auth: key}", "admin.auth: unknown key"},
         {"admin: {key_auth: {key_list: [a]}}", "admin.key_auth.key_list: unknown key"},
         {"admin: {auth_method: basic, basic_auth: {users: [{username: a, password: b, role: c}]}}",
@@ -914,10 +920,10 @@ int main(void)
         cmocka_unit_test(test_keys_of_dgate_1),
         cmocka_unit_test(test_invalid_values),
         cmocka_unit_test(test_all_problems_at_once),
-        cmocka_unit_test(test_unknown_keys),
+        cmocka_unit_test(test_keys_without_effect),
         cmocka_unit_test(test_guards_without_value),
         cmocka_unit_test(test_tls_without_effect),
-        cmocka_unit_test(test_misspelt_guards),
+        cmocka_unit_test(test_known_mistakes),
         cmocka_unit_test(test_camel_case),
         cmocka_unit_test(test_empty_file),
         cmocka_unit_test(test_file_encodings),

@@ -32,24 +32,28 @@ static void variables(void **state)
         /* values are not expanded again */
         {"${B_2}", "${A}"},
         {"${UNSET:-a:-b}", "a:-b"},
-        {"${UNSET:-{}", "{"},
+        {"${UNSET:-{caller}}", "{caller}"},
+        {"${A:-{caller}}", "alpha"},
+        {"${UNSET-x}", "x"},
+        {"${EMPTY-x}", ""},
+        {"${A:?needed}", "alpha"},
+        {"${EMPTY?needed}", ""},
+        {"${A:+<${A}>}", "<alpha>"},
+        {"${EMPTY:+x}${UNSET+x}", ""},
+        {"${EMPTY+x}", "x"},
+        {"${UNSET:-${EMPTY:-${A}}}", "alpha"},
+        {"${A:-${UNSET}}", "alpha"},
         /* other forms are unchanged */
         {"$A", "$A"},
         {"$", "$"},
         {"$$", "$$"},
-        {"${", "${"},
-        {"${A", "${A"},
-        {"${}", "${}"},
-        {"${A:x}", "${A:x}"},
-        {"${A-x}", "${A-x}"},
-        {"${ A }", "${ A }"},
-        {"${:-x}", "${:-x}"},
         {"$(echo x)", "$(echo x)"},
         {"^a$|^b$", "^a$|^b$"},
         /* escaped */
         {"$${A}", "${A}"},
         {"$${UNSET}", "${UNSET}"},
         {"$$${A}", "$${A}"},
+        {"$$(date)", "$(date)"},
     };
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct buf out;
@@ -62,14 +66,53 @@ static void variables(void **state)
     }
 }
 
-static void an_unset_variable_needs_a_default(void **state)
+static void what_does_not_expand_is_an_error(void **state)
 {
     (void)state;
+    static const struct {
+        const char *text;
+        const char *error;
+    } rows[] = {
+        {"a ${UNSET} b", "environment variable UNSET is not set"},
+        {"${UNSET:-${OTHER}}", "OTHER is not set"},
+        {"${UNSET?set it}", "UNSET is not set: set it"},
+        {"${EMPTY:?}", "EMPTY is empty"},
+        {"${", "no variable"},
+        {"${A", "no variable"},
+        {"${}", "no variable"},
+        {"${A:}", "no variable"},
+        {"${A:x}", "no variable"},
+        {"${ A }", "no variable"},
+        {"${:-x}", "no variable"},
+        {"${A:-${a.b}}", "no variable"},
+        {"${A-${A-${A-${A-${A-${A-${A-${A-${A-x}}}}}}}}}", "at most 8 deep"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct buf out;
+        struct err e = {0};
+        buf_init(&out, 100);
+        assert_int_equal(env_expand_text(str_of(rows[i].text), lookup, NULL, &out, &e),
+                         ERR_INVALID);
+        if (strstr(e.msg, rows[i].error) == NULL)
+            fail_msg("%s: %s", rows[i].text, e.msg);
+        buf_finish(&out);
+    }
+}
+
+static void escaped_text_comes_back(void **state)
+{
+    (void)state;
+    const char *text = "${A} $${A} $(date) $$(date) ${";
+    struct buf escaped;
     struct buf out;
-    struct err e = {0};
+    buf_init(&escaped, 100);
     buf_init(&out, 100);
-    assert_int_equal(env_expand_text(STR("a ${UNSET} b"), lookup, NULL, &out, &e), ERR_INVALID);
-    assert_non_null(strstr(e.msg, "environment variable UNSET is not set"));
+    assert_true(env_expand_has_command(str_of(text)));
+    assert_true(env_expand_escape(str_of(text), &escaped));
+    assert_false(env_expand_has_command(buf_str(&escaped)));
+    assert_int_equal(env_expand_text(buf_str(&escaped), lookup, NULL, &out, NULL), ERR_OK);
+    assert_string_equal(buf_cstr(&out), text);
+    buf_finish(&escaped);
     buf_finish(&out);
 }
 
@@ -87,7 +130,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(variables),
-        cmocka_unit_test(an_unset_variable_needs_a_default),
+        cmocka_unit_test(what_does_not_expand_is_an_error),
+        cmocka_unit_test(escaped_text_comes_back),
         cmocka_unit_test(the_result_is_bounded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,4 @@
-#include "programs/server/commands/start_check.h"
+#include "programs/server/start_check.h"
 
 #include <errno.h>
 #include <sys/stat.h>
@@ -11,6 +11,7 @@
 #include "core/io/listener.h"
 #include "process/sandbox/sandbox.h"
 #include "programs/server/buffer_dir.h"
+#include "programs/server/library_check.h"
 
 struct listener_group {
     const char *name;
@@ -97,13 +98,19 @@ static enum err_code check_storage_dir(const char *dir, struct err *e)
     return code;
 }
 
+enum err_code start_check_processes(const struct config *c, struct err *e)
+{
+    if (!library_check_run(e))
+        return ERR_UNAVAILABLE;
+    const enum err_code code = sandbox_check(c, e);
+    return code == ERR_OK ? buffer_dir_check(c, e) : code;
+}
+
 enum err_code start_check_run(const struct config *c, struct err *e)
 {
     enum err_code code = check_listeners(c, e);
     if (code == ERR_OK)
-        code = sandbox_check(c, e);
-    if (code == ERR_OK)
-        code = buffer_dir_check(c, e);
+        code = start_check_processes(c, e);
     if (code == ERR_OK && (c->storage == CONFIG_STORAGE_FILE || kubernetes_keys_shares_state(c)))
         code = check_storage_dir(c->storage_dir, e);
     return code == ERR_OK && c->cluster.enabled ? cluster_check_all(c, e) : code;

@@ -1,0 +1,129 @@
+// check, reload --dry-run and reload agree on every file, and a reload's result is data.
+// MUTATIONS=500 tries more mutations of the manual's files, and SEED others.
+import assert from 'node:assert/strict';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import test, { after, before } from 'node:test';
+import { dgate } from '../lib/dgate.mjs';
+import { ENV, exampleProject } from '../lib/example_project.mjs';
+import { freePort, Gateway } from '../lib/gateway.mjs';
+import { blocksOf, examplePages, pagesIn } from '../lib/manual.mjs';
+import { seeded } from '../lib/seeded.mjs';
+
+// Only files that make an idle server contact nobody, and open no port.
+const IS_ACTIVE = /health|discover|dns01|oidc|jwt|schedules|listeners|^ {2}\S*:\d+|^(?!sites:|services:|secrets:|modules:|routes:)\w/m;
+const FILES = [...examplePages(), ...pagesIn('docs/getting-started')].flatMap((page) => blocksOf(readFileSync(page, 'utf8')))
+    .filter(({ fence, text }) => /^yaml($| file=)/.test(fence) && /^sites:/m.test(text) && !IS_ACTIVE.test(text))
+    .map(({ text }) => text.replace(/example\.(com|org|net)/g, 'example.localhost'));
+
+const dir = exampleProject('*.example.localhost');
+const env = { ...ENV };
+for (const [, name] of FILES.join('').matchAll(/\$\{(\w+)\}/g)) env[name] ??= /HASH/.test(name) ? ENV.HASH : name.padEnd(64, '0');
+const acme = createServer((socket) => socket.destroy());
+const gateway = Object.assign(new Gateway({}, { dir, env }), { file: join(dir, 'dgate.yaml') });
+
+const write = (text, { port = 0, more = '' } = {}) => writeFileSync(gateway.file, `${text}
+workers: 1
+storage: { dir: data }
+proxy: { host: 127.0.0.1, port: ${port}, tls: { port: 0, auto_generate: true }${more} }
+admin: { host: 127.0.0.1, port: 0 }
+acme: { directory: "https://127.0.0.1:${acme.address().port}/directory" }
+`);
+
+before(async () => {
+    await once(acme.listen(0, '127.0.0.1'), 'listening');
+    write('sites: {}');
+    await gateway.startFile();
+});
+after(async () => {
+    await gateway.stop();
+    acme.close();
+    rmSync(dir, { recursive: true });
+});
+
+const run = (...args) => dgate(dir, args, { env });
+
+async function reload() {
+    const { status, stdout, stderr } = await run('-o', 'json', 'reload');
+    return { status, stderr, ...(stdout ? JSON.parse(stdout) : { outcome: 'rejected' }) }; // a bundling error has no result
+}
+
+/** Resolves to the result of the reload. */
+async function agree(what) {
+    const [check, dryRun] = await Promise.all([run('check'), run('reload', '--dry-run')]);
+    const result = await reload();
+    const expected = result.outcome === 'rejected' ? 1 : 0;
+    assert.deepEqual([check.status, dryRun.status], [expected, expected], [what, check.stderr, dryRun.stderr, result.stderr].join('\n--\n'));
+    return result;
+}
+
+const VALUES = ['', 'false', '0', '[]', '{}', '"${"', '/new/$1', '"/{typo}"', '$(date)', './missing', 'localhost:1'];
+const EDITS = [
+    () => [],
+    (line) => [line, line],
+    (line) => [`  ${line}`],
+    (line) => [line.replace(/^ {2}/, '')],
+    (line) => [line.replace(/\w:/, ':')],
+    (line, { pick }) => [line.replace(/: .*/, () => `: ${pick(VALUES)}`)],
+    (line, { pick }) => [line, pick(pick(FILES).split('\n'))],
+];
+
+test("mutations of the manual's files", async (t) => {
+    const random = seeded(Number(process.env.SEED ?? 1));
+    const outcomes = {};
+    assert.ok(FILES.length > 30);
+    for (let i = 0; i < Number(process.env.MUTATIONS ?? 6); i++) {
+        const lines = random.pick(FILES).trimEnd().split('\n');
+        const at = random.below(lines.length);
+        lines.splice(at, 1, ...random.pick(EDITS)(lines[at], random));
+        write(lines.join('\n'));
+        const { outcome } = await agree(lines.join('\n'));
+        outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
+    }
+    t.diagnostic(JSON.stringify(outcomes));
+});
+
+test('a problem has its file, line and code, and the previous file keeps serving', async () => {
+    const answer = async () => (await gateway.proxy('/', { headers: { Host: 'a.localhost' } })).text;
+    write('sites:\n  http://a.localhost:\n    respond: first');
+    assert.equal((await reload()).outcome, 'reloaded');
+    writeFileSync(join(dir, 'throws.js'), 'const port = {}.db.port;\nexport const requestHandler = () => new Response(port);');
+    for (const [text, code, line] of [
+        ['sites:', 'invalid_value', 1],
+        ['sites:\n  http://a.localhost:\n    redirect: /new/$1', 'invalid_value', 3],
+        ['sites:\n  http://a.localhost:\n    module: ./throws.js', 'compile_error', 3],
+        ['sites: {}\nroutes:\n  - name: r\n    paths: [/]\n    service: none', 'reference_not_found', 5],
+    ]) {
+        write(text);
+        const { status, problems } = await agree(text);
+        assert.deepEqual([status, problems.map((p) => [p.code, p.file, p.line])], [1, [[code, gateway.file, line]]]);
+        assert.equal(await answer(), 'first');
+    }
+});
+
+test('what the machine lacks is rejected by all three', async () => {
+    write('sites: {}', { more: ', access_log: text, access_log_file: /nonexistent/access.log' });
+    assert.equal((await agree('access log')).outcome, 'rejected');
+});
+
+test('many warnings do not hide a restart or a deletion', async () => {
+    const site = (i) => `  http://${'customer-'.repeat(6)}${i}.localhost: { upstream: "localhost:1", /${'x'.repeat(200)}/.*: { access: 10.0.0.0/8 } }`;
+    write('sites: {http://gone.localhost: {respond: a}}');
+    await reload();
+    const port = await freePort();
+    write(['sites:', ...Array.from({ length: 200 }, (_, i) => site(i))].join('\n'), { port });
+    const { status, outcome, needsRestart, changes, warnings } = await reload();
+    assert.ok(warnings.join().length > 64 * 1024);
+    assert.deepEqual([status, outcome, needsRestart], [1, 'reloaded', [{ key: 'proxy.port', running: '0', wanted: `${port}` }]]);
+    assert.ok(changes.some(({ kind, message }) => kind === 'deleted' && message.includes('gone.localhost')));
+});
+
+test('rateLimit: 0 ends the limit above it, with its period', async () => {
+    write('sites:\n  http://a.localhost:\n    module: ./app.ts\n    rateLimit: 1\n    ratePeriod: 1h\n    limitBy: header:X-Id\n    /free: { rateLimit: 0 }');
+    assert.equal((await reload()).outcome, 'reloaded');
+    const statuses = [];
+    for (const path of ['/', '/', '/free', '/free']) statuses.push((await gateway.proxy(path, { headers: { Host: 'a.localhost', 'X-Id': '1' } })).status);
+    assert.deepEqual(statuses, [200, 429, 200, 200]);
+});
