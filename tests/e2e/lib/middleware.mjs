@@ -40,6 +40,10 @@ export class Bench {
         if (how === 'large') return res.end(LARGE);
         if (how === 'gzip') return res.writeHead(200, { 'Content-Encoding': 'gzip', ETag: '"1"' }).end(gzipSync('text'));
         if (how === 'broken') return res.write('start', () => res.destroy());
+        if (how === 'tagged') {
+            const status = req.headers['if-none-match'] ? 304 : req.headers.range ? 206 : 200;
+            return res.writeHead(status, { ETag: '"1"', 'Cache-Control': 'public, max-age=600' }).end(status === 206 ? 'wh' : 'whole');
+        }
         if (how === 'moved') return res.writeHead(301, { Location: `${req.url}/` }).end();
         if (how === 'untyped') {
             res.writeHead(200, { 'WWW-Authenticate': ['Negotiate', 'Basic'], 'X-Target': req.url }).addTrailers({ 'X-Sum': '1' });

@@ -201,6 +201,17 @@ eachWay('a returning visitor gets the edited page, and 304 for the rest', async 
     assert.equal((await get(`${path}/a.json`, { headers: { 'If-None-Match': '"other"' } })).status, 200);
 });
 
+eachWay('an upstream and its cache settle no range or condition of an edited response', async (route) => {
+    for (const policies of [{}, { cache: {} }]) {
+        const path = await route('const response = await next(); return request.url.includes("/edit/") ? new Response(await response.text() + "!", response) : response;', { policies });
+        const known = { headers: { 'If-None-Match': '"1"' } };
+        for (const [folder, options, expected] of [['pass', known, [304, '']], ['edit', known, [200, 'whole!']], ['edit', { headers: { Range: 'bytes=0-1' } }, [200, 'whole!']], ['pass', known, [304, '']]]) {
+            const { status, text } = await get(`${path}/${folder}/tagged`, options);
+            assert.deepEqual([status, text], expected, JSON.stringify([policies, folder, options]));
+        }
+    }
+});
+
 eachWay('a response keeps its missing type, header lines and trailers, and the target its bytes', async (route) => {
     const path = `${await route(MARK)}/{a}/untyped?f='a'`;
     const [response] = await once(http.get(bench.gateway.proxyUrl, { path, headers: { TE: 'trailers' } }), 'response');

@@ -170,12 +170,13 @@ test('a bodiless upstream response stays bodiless and keeps its headers', async 
             changed.headers.set("X-Seen", String(answer.status));
             return changed;
         } };`, withService);
-        for (const [page, options, status] of [['none', {}, 204], ['a', { headers: { 'If-None-Match': '"1"' } }, 304]]) {
+        for (const [page, options, status] of [['none', {}, 204], ['a', { method: 'DELETE', headers: { 'If-None-Match': '"1"' } }, 304]]) {
             const got = await gateway.proxy(`${path}/${page}`, options);
             assert.deepEqual([got.status, got.headers.etag, got.headers['x-seen'], got.text], [status, '"1"', String(status), ''], made);
         }
         // The body of a GET would be longer.
         const isChanged = made.includes('!');
+        assert.equal((await gateway.proxy(`${path}/a`, { headers: { 'If-None-Match': '"1"' } })).status, isChanged ? 200 : 304);
         const head = await gateway.proxy(`${path}/a`, { method: 'HEAD' });
         assert.deepEqual([head.status, head.headers['content-length'], head.headers.etag], [200, isChanged ? undefined : '8', isChanged ? undefined : '"1"'], made);
     }
