@@ -177,6 +177,33 @@ static inline void write_member(struct json_edit *e, struct frame *f,
     write_value(e, f->source, member, rule);
 }
 
+/* Copies the next members in one run, as long as they stay and have no whitespace between their
+ * tokens. Most members take this way. Returns their number. */
+static inline size_t copy_members(struct json_edit *e, struct frame *f, size_t max)
+{
+    const char *text = f->source->text.p;
+    const struct json_index_node *end = json_index_after(f->container);
+    const struct json_index_node *m = f->next;
+    const uint64_t lengths = f->plan->lengths;
+    size_t count = 0;
+    if (m == end || f->plan->other.below_count > 0)
+        return 0;
+    const uint32_t start = m->start;
+    uint32_t next = start; /* where a member starts after a bare comma */
+    for (; m < end && count < max && m->start == next && !m->has_coded_name &&
+           text[m->value - 2] == '"' && (lengths >> ((m->value - next - 3) % 64) & 1) == 0;
+         m = json_index_after(m), count++)
+        next = m->end + 1;
+    if (count == 0)
+        return 0;
+    if (f->has_output)
+        emit_before(e, text + start, ",");
+    f->has_output = true;
+    f->next = m;
+    emit(e, (struct str){text + start, next - 1 - start});
+    return count;
+}
+
 static void write_element(struct json_edit *e, struct frame *f,
                           const struct json_index_node *element)
 {
@@ -216,6 +243,8 @@ enum json_index_status json_edit_advance(struct json_edit *e, size_t steps)
 {
     for (; steps > 0 && e->depth > 0 && e->status == JSON_INDEX_PAUSED; steps--) {
         struct frame *f = &e->frames[e->depth - 1];
+        if (f->is_object)
+            steps -= copy_members(e, f, steps - 1);
         const struct json_index_node *n = f->next;
         if (n < json_index_after(f->container)) {
             f->next = json_index_after(n);
