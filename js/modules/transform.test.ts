@@ -101,6 +101,17 @@ describe("a response", () => {
         expect(await receive({ status: 206, body: '"a"' })).toBe("502 transform_response_invalid");
     });
 
+    it("has its events edited only if asked", async () => {
+        const events = { headers: { "Content-Type": "text/event-stream" }, body: 'data: {"key":1}\n\n' };
+        expect(await receive(events)).toBe(events.body);
+        expect(await receive(events, { otherTypes: [] })).toBe("502 transform_response_invalid");
+        expect(await receive(events, { events: true, otherTypes: [] })).toBe("data: {}\n\n");
+    });
+
+    it("keeps the status of an error", async () => {
+        expect(await receive({ status: 401, body: '{"key":1' })).toBe("401 json_response_invalid");
+    });
+
     it("passes with another type, unless the list excludes it", async () => {
         const text = { headers: { "Content-Type": "text/plain" }, body: '{"key":1}' };
         expect(await receive(text)).toBe(text.body);

@@ -1,11 +1,7 @@
-// Removes, renames and adds fields of JSON bodies. It edits the text, so other values keep their digits.
+// Removes, renames and adds fields of JSON bodies, with editJson(). Other values keep their text.
 // The schema has no x-buffers: only JSON bodies are read, through their streams.
 
-import type { Context, OptionsSchema, Rejection } from "dgate";
-import type { Edits } from "./lib/json-plan";
-import { compilePlan } from "./lib/json-plan";
-import type { Plan } from "./lib/json-rewriter";
-import { Rewriter, TooLarge } from "./lib/json-rewriter";
+import { editJson, type Context, type JsonEdits, type OptionsSchema, type Rejection } from "dgate";
 import { isJson, isListed, mediaTypeOf } from "./lib/media-type";
 
 const PATH = { type: "string", pattern: "^(([^.\\\\]|\\\\.)+\\.)*(?!\\*$)([^.\\\\]|\\\\.)+$" };
@@ -44,13 +40,15 @@ export const optionsSchema = {
                 rename: RENAME,
                 set: SET,
                 add: ADD,
+                events: { type: "boolean", "x-since": 17, description: "also edit the JSON data of each server-sent event" },
                 otherTypes: { type: "array", items: MEDIA_TYPE, default: ["*/*"], description: "media types besides JSON that pass unchanged" },
             },
         },
     },
 } satisfies OptionsSchema;
 
-interface Changes extends Edits {
+interface Changes extends JsonEdits {
+    events?: boolean;
     otherTypes: string[];
 }
 
@@ -59,42 +57,31 @@ interface Options {
     response?: Changes;
 }
 
-// --- bodies ---
+const CODES: Record<string, string | undefined> = {
+    json_request_invalid: "transform_request_invalid",
+    json_request_too_large: "transform_request_too_large",
+    json_response_invalid: "transform_response_invalid",
+};
 
-const RUN_MS = 10;
+// editJson() compiles frozen edits only once.
+const frozenEdits = new WeakMap<Changes, JsonEdits>();
 
-const plans = new WeakMap<Changes, Plan | null>();
-
-// Pauses between slices, so that a large body does not exceed the CPU limit of one run.
-async function rewrite(rewriter: Rewriter): Promise<Uint8Array> {
-    for (let resumed = performance.now(); ; ) {
-        const result = rewriter.advance();
-        if (result !== undefined) return result;
-        if (performance.now() - resumed < RUN_MS) continue;
-        await new Promise((resolve) => setTimeout(resolve, 0));
-        resumed = performance.now();
-    }
-}
-
-// Replaces the message's body. Returns the problem, if any.
-async function transform(message: { writeBody(data: string | Uint8Array): void }, stream: ReadableStream<Uint8Array>, changes: Changes, ignoresCase: boolean): Promise<"size" | "syntax" | void> {
-    let isParsing = false;
+async function transform(ctx: Context<Options>, message: DGateRequest | DGateUpstream, changes: Changes, edits: JsonEdits | (() => void) = editsOf(changes)): Promise<Rejection | void> {
     try {
-        const body = new Uint8Array(await new Response(stream).arrayBuffer());
-        if (body.length === 0) return message.writeBody("");
-        isParsing = true;
-        if (!plans.has(changes)) plans.set(changes, compilePlan(changes, ignoresCase));
-        const result = await rewrite(new Rewriter(body, plans.get(changes) as Plan | null));
-        isParsing = false;
-        message.writeBody(result);
+        await editJson(message, edits, { otherTypes: changes.otherTypes });
     } catch (error) {
-        if (isParsing) return error instanceof TooLarge ? "size" : "syntax";
-        if (String(error).includes("body is larger than")) return "size";
-        throw error;
+        const { status, code, message: text } = error as Error & { status: number; code: string };
+        const own = CODES[code];
+        if (own === undefined) throw error;
+        return ctx.reject(status, own, text);
     }
 }
 
-// --- messages ---
+function editsOf(changes: Changes): JsonEdits {
+    let edits = frozenEdits.get(changes);
+    if (edits === undefined) frozenEdits.set(changes, (edits = Object.freeze({ remove: changes.remove, rename: changes.rename, set: changes.set, add: changes.add })));
+    return edits;
+}
 
 async function transformRequest(ctx: Context<Options>, changes: Changes): Promise<Rejection | void> {
     const request = ctx.request();
@@ -104,25 +91,11 @@ async function transformRequest(ctx: Context<Options>, changes: Changes): Promis
     // In UTF-7, the upstream would find names that this module does not.
     const isUtf8 = !/charset(?!="?utf-?8"?\s*(;|$))/i.test(headers.get("Content-Type"));
     const isPlain = /^(identity)?$/i.test(headers.values("Content-Encoding").join());
-    const stream = request.body as ReadableStream<Uint8Array>;
     if (type === undefined || !isJson(type) || !isUtf8 || !isPlain) {
-        if (request.contentLength < 0 && (await stream.getReader().read()).done) return request.writeBody("");
+        if (request.contentLength < 0 && (await (request.body as ReadableStream<Uint8Array>).getReader().read()).done) return request.writeBody("");
         return ctx.reject(415, "transform_unsupported_type", "the request body must be uncompressed JSON in UTF-8");
     }
-    // Go and ASP.NET read "ISADMIN" as "isAdmin", so a client must not escape a rule that way.
-    const problem = await transform(request, stream, changes, true);
-    if (problem === "size") return ctx.reject(413, "transform_request_too_large", "the request body is too large");
-    if (problem === "syntax") return ctx.reject(400, "transform_request_invalid", "the request body is not valid JSON, or is nested too deeply");
-}
-
-async function transformResponse(ctx: Context<Options>, upstream: DGateUpstream, changes: Changes): Promise<Rejection | void> {
-    const fail = (reason: string): Rejection => ctx.reject(502, "transform_response_invalid", `the upstream's response ${reason}`);
-    const stream = upstream.body;
-    if (stream === null) return;
-    if (upstream.statusCode === 206) return fail("is partial");
-    const problem = await transform(upstream, stream, changes, false);
-    if (problem === "size") return fail("is too large");
-    if (problem === "syntax") return fail("is not valid JSON, or is nested too deeply");
+    return transform(ctx, request, changes);
 }
 
 export function requestModifier(ctx: Context<Options>): Promise<Rejection | void> | void {
@@ -133,12 +106,12 @@ export function requestModifier(ctx: Context<Options>): Promise<Rejection | void
     if (options.request !== undefined && request.contentLength !== 0) return transformRequest(ctx, options.request);
 }
 
-export function responseModifier(ctx: Context<Options>): Promise<Rejection | void> | Rejection | void {
+export function responseModifier(ctx: Context<Options>): Promise<Rejection | void> | void {
     const changes = ctx.options.response;
-    if (changes === undefined) return;
+    if (changes === undefined || ctx.request().method === "HEAD") return;
     const upstream = ctx.upstream() as DGateUpstream;
     const type = mediaTypeOf(upstream.headers.values("Content-Type").join());
-    if (type === undefined || isJson(type) || type === "multipart/byteranges") return transformResponse(ctx, upstream, changes);
-    if (!isListed(type, changes.otherTypes) && upstream.contentLength !== 0 && upstream.body !== null)
-        return ctx.reject(502, "transform_response_invalid", "the upstream's response is not JSON");
+    // With a callback, editJson() takes an event stream for another type.
+    if (type === "text/event-stream" && changes.events !== true) return transform(ctx, upstream, changes, () => {});
+    return transform(ctx, upstream, changes);
 }

@@ -6,6 +6,9 @@ export type Bytes = string | ArrayBuffer | ArrayBufferView;
 // JSON text. In a pair, its long numbers are strings that start with the mark.
 export type JsonSource = string | [text: string, mark: string];
 
+// A whole body in the form that was asked for, or the ID of its stream if it is too large. undefined: the stream is gone.
+export type Gathered = ArrayBuffer | JsonSource | number | undefined;
+
 // src/script/host/host_message.h has the same lists.
 export const enum Text {
     Id,
@@ -355,13 +358,13 @@ export interface Host {
 
     // A chunk, null at the end, or undefined: then the ticket is settled with a chunk, or undefined at the end.
     // With isPeek the chunk stays with the host, and the ID stands for it.
-    streamRead(handle: number, id: number, ticket: number, isPeek: boolean): ArrayBuffer | number | null | undefined;
+    streamRead(handle: number, id: number, ticket: number, isPeek: boolean, form?: number, max?: number): ArrayBuffer | number | null | undefined;
     streamEncoded(handle: number, id: number): ArrayBuffer | undefined;
     streamCancel(handle: number, id: number): void;
     // The ID of a collector, or undefined if the body needs none. Without a side it is the response of a fetch().
     collectorOpen(handle: number, side: Side | undefined, length: number, max: number, copies: number): number | undefined;
     collectorAdd(handle: number, id: number, chunk: Uint8Array | number | null, ticket: number): boolean | string; // false: wait; a string: failed
-    collectorTake(handle: number, id: number, asText: boolean): ArrayBuffer | string;
+    collectorTake(handle: number, id: number, form: number): ArrayBuffer | JsonSource;
     collectorClose(handle: number, id: number): void;
     valuesReserve(handle: number, json: Uint8Array, side: Side | undefined, ticket: number): boolean; // false: wait
     // The number of a stream, or undefined when the body is there as a whole.
@@ -393,6 +396,19 @@ export interface Host {
     decode(bytes: ArrayBuffer | ArrayBufferView, fatal: boolean): string | undefined;
     bodyHeaders(): string[];
     decodeJson(bytes: Uint8Array): JsonSource | undefined; // undefined: not UTF-8
+    markJson(text: string): JsonSource | undefined; // undefined: it has no long number
+    // src/script/host/host_json_edit.c. A negative number is a failure, and a positive one the ID of a paused job.
+    jsonPlan(edits: string, ignoresCase: boolean): object;
+    jsonPlanClose(plan: object): void;
+    jsonEdit(handle: number, id: number, text: Uint8Array, plan: object): ArrayBuffer | number;
+    jsonEventsOpen(handle: number, plan: object): number;
+    jsonEvents(handle: number, id: number, chunk: Uint8Array | ArrayBuffer | undefined, plan: object): ArrayBuffer | number;
+    jsonDraft(handle: number, id: number, text: Uint8Array): [id: number, mark: string] | number;
+    jsonOpen(handle: number, id: number, text: Uint8Array, node: number): [source: JsonSource, hasHoles: boolean, hasTags: boolean] | undefined;
+    jsonWrite(handle: number, id: number, text: Uint8Array, node: number, printed: string): ArrayBuffer | number;
+    jsonClose(handle: number, id: number): void;
+    jsonAllow(bytes: number): void;
+    isOwnError(handle: number): boolean;
     charsetOpen(name: string, fatal: boolean): object;
     charsetDecode(converter: object, bytes: Uint8Array, isLast: boolean): string | undefined;
     convertDomain(name: string, toUnicode: boolean): string | undefined; // undefined: invalid

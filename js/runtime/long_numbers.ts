@@ -192,6 +192,12 @@ export class LongNumbers {
         values.push(value);
     }
 
+    // Lets a copy stand for its original in a write.
+    alias(copy: object, original: object): void {
+        const id = this.#notes.holderIds.get(original);
+        if (id !== undefined) this.#notes.holderIds.set(copy, id);
+    }
+
     stringify(value: unknown): string {
         if (this.budget < 0) warn("long numbers in JSON are rounded: the request has read too many. Use editJson()");
         if (this.#notes.values.length === 0) return jsonText(value);

@@ -1093,16 +1093,26 @@ declare module "dgate" {
     export function sleep(duration: number | string): Promise<void>;
     /** Calls callback(i) up to count times. Returns the first truthy result, or null. */
     export function retry<T>(count: number, callback: (i: number) => T): T | null;
+    /** Edits by path, such as "items.cost" or "users.*.key". They apply in this order. */
+    export interface JsonEdits {
+        remove?: readonly string[] | undefined;
+        /** New names, by path. */
+        rename?: Readonly<Record<string, string>> | undefined;
+        /** Values that replace existing ones. */
+        set?: Readonly<Record<string, unknown>> | undefined;
+        /** Values for members that are absent. */
+        add?: Readonly<Record<string, unknown>> | undefined;
+    }
     /**
-     * Edits a JSON body, and keeps its long numbers. The callback changes the value, or returns a new object or array.
+     * Edits a JSON body. What stays keeps its order and digits. Edits by path are fastest, and also apply to each event of an event stream.
+     * A callback changes the value, or returns a new object or array.
      * Resolves to a new Request or Response; ctx.request() and ctx.upstream() change in place.
-     * Messages without a body, and responses of other types, pass.
      */
     export function editJson<Message extends Request | Response | DGateRequest | DGateUpstream>(
         message: Message,
-        edit: (value: any) => object | boolean | void | Promise<object | boolean | void>,
+        edit: JsonEdits | ((value: any) => object | boolean | void | Promise<object | boolean | void>),
         options?: {
-            /** Media types of request bodies that pass unchanged, such as "image/*". Others get 415. */
+            /** Media types that pass unchanged, such as "image/*". Others are rejected. The default is none for a request, and all for a response. */
             otherTypes?: readonly string[];
         },
     ): Promise<Message>;

@@ -480,7 +480,8 @@ struct script_exchange {
 
     /* The upstream response, available while a responseModifier runs. */
     bool has_upstream;
-    bool awaits_body; /* see script_stream_ops.buffer */
+    bool is_own_error; /* the response is a failure of the gateway, for middleware */
+    bool awaits_body;  /* see script_stream_ops.buffer */
     /* source of the response; in an errorHandler the last URL tried; else empty */
     struct str upstream_url;
     struct str upstream_query; /* query sent to the upstream, without "?" */

@@ -139,7 +139,8 @@ export const FILTERS = {
         const value = q.readJson();
         await nap();
         q.writeJson(value);
-        await editJson(q, async () => (await limit(text, "1/1s")).success);
+        await editJson(q, { set: { by: text } });
+        await editJson(q, async (v) => (await limit(text, "1/1s")).success === delete v.by);
         if (new TextDecoder().decode(q.readBody()) !== text) c.response().headers.set("x-rounded", "1");
         q.writeBody(body);
         if (type) q.headers.set("content-type", type);

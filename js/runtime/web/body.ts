@@ -2,9 +2,10 @@
 // made a ReadableStream when somebody asks for one.
 
 import { utf8, viewOf } from "../bytes";
-import { requireOwner } from "../current";
+import { currentRequest, requireOwner } from "../current";
 import type { Headers } from "../fields";
-import { host, type Side } from "../host";
+import { host, type JsonSource, type Side } from "../host";
+import { parseBody } from "../json_body";
 import { once } from "../once";
 import type { Blob } from "./blob";
 import type { FormData } from "./form_data";
@@ -41,6 +42,11 @@ export interface Extracted {
     type: string | undefined; // the Content-Type that goes with it
 }
 
+// Bytes that only the runtime has, so that a message need not copy them.
+export class OwnedBytes {
+    constructor(readonly bytes: Uint8Array) {}
+}
+
 function copyOf(data: ArrayBuffer | ArrayBufferView): Uint8Array {
     if (data instanceof ArrayBuffer) return new Uint8Array(data.slice(0));
     return new Uint8Array(data.buffer, data.byteOffset, data.byteLength).slice();
@@ -50,6 +56,7 @@ function copyOf(data: ArrayBuffer | ArrayBufferView): Uint8Array {
 export function extract(body: unknown): Extracted {
     if (body === null || body === undefined) return { content: null, type: undefined };
     if (typeof body === "string") return { content: body, type: "text/plain;charset=UTF-8" };
+    if (body instanceof OwnedBytes) return { content: body.bytes, type: undefined };
     if (wholeStreamOf(body)?.isUntouched === true) return { content: body as Stream, type: undefined };
     if (isStream(body)) {
         if (body.locked || isDisturbed(body)) throw new TypeError("the stream is locked, or was already read");
@@ -79,6 +86,7 @@ export function nativeSource(native: NativeStream): Source {
             ),
         cancel: () => native.cancel(),
         peek: () => native.peek(),
+        gather: (use, max) => native.gather(use, max),
     };
 }
 
@@ -90,6 +98,12 @@ function bytesOf(content: string | Uint8Array): Uint8Array {
 function textOf(content: string | Uint8Array): string {
     if (typeof content !== "string") return utf8(content);
     return content.startsWith("\ufeff") ? content.slice(1) : content;
+}
+
+// Takes a body that is in memory, or what readAll() gives for JSON.
+function jsonOf(whole: Whole | JsonSource, isMarked: boolean): unknown {
+    const source = whole instanceof Uint8Array ? (host.decodeJson(whole) ?? utf8(whole)) : isMarked ? whole : (host.markJson(whole as string) ?? whole);
+    return parseBody(currentRequest().handle, typeof source === "string" ? textOf(source) : [textOf(source[0]), source[1]]);
 }
 
 function wholeStream(owner: number, make: () => Uint8Array): Stream {
@@ -130,7 +144,7 @@ export function sourceOf(content: Content | Stream | undefined): Source | undefi
 }
 
 // Like sourceOf(), for a caller that reads an unread content at once. It bypasses a stream that only passes on a body of the host.
-function directSourceOf(content: Content | Stream): Source | undefined {
+export function directSourceOf(content: Content | Stream): Source | undefined {
     const native = factsOf(content)?.claim?.();
     if (native === undefined) return sourceOf(content);
     lock(content as Stream, producerOf(content as Stream), { wake() {} });
@@ -238,17 +252,17 @@ export abstract class Body {
         };
     }
 
-    async #whole(use: Use = "bytes"): Promise<string | Uint8Array> {
+    async #whole(use: Exclude<Use, "json"> = "bytes"): Promise<string | Uint8Array> {
         const content = takeContent(this);
         const source = directSourceOf(content);
         return source !== undefined ? readAll(source, NativeStream.originOf(content), use) : ((content as string | Uint8Array | null) ?? "");
     }
 
     // Without waiting when the body is there: that is what most of a fetch's time in JavaScript would be.
-    #read<T>(convert: (whole: string | Uint8Array) => T, use: Use = "text"): Promise<T> {
+    #read<T>(convert: (whole: string | Uint8Array) => T): Promise<T> {
         const content = this.#content;
         const isThere = typeof content === "string" || content instanceof Uint8Array;
-        if (!isThere || this.#stream !== undefined) return this.#whole(use).then(convert);
+        if (!isThere || this.#stream !== undefined) return this.#whole("text").then(convert);
         return new Promise((resolve) => {
             resolve(convert(takeContent(this) as string | Uint8Array));
         });
@@ -259,7 +273,14 @@ export abstract class Body {
     }
 
     json(): Promise<unknown> {
-        return this.#read((whole) => JSON.parse(textOf(whole)) as unknown, "json");
+        try {
+            const content = takeContent(this);
+            const source = directSourceOf(content);
+            if (source === undefined) return Promise.resolve(jsonOf((content as Whole | null) ?? "", false));
+            return readAll(source, NativeStream.originOf(content), "json").then((whole) => jsonOf(whole, true));
+        } catch (error) {
+            return Promise.reject(error as Error);
+        }
     }
 
     async bytes(): Promise<Uint8Array> {

@@ -1,7 +1,7 @@
 // A body that the host has, and gives piece by piece.
 
 import { nextTicket, putWaiting, requireOwner } from "../current";
-import { host, type Side } from "../host";
+import { host, type Gathered, type Side } from "../host";
 import { keepForFetch } from "../request_end";
 import { BodyOrigin } from "./body_origin";
 import { factsOf, withFacts } from "./stream_facts";
@@ -72,12 +72,18 @@ export class NativeStream {
         return this.#next(true);
     }
 
-    #next(isPeek: boolean): Promise<number | ArrayBuffer | undefined> {
+    // Reads a body of at most max bytes in one operation. A larger one stays with the host, as after peek().
+    // It gives no promise if the body must be read piece by piece.
+    gather(form: number, max: number): Promise<Gathered> | undefined {
+        return this.#origin?.waiting === undefined ? (this.#next(true, form, max) as Promise<Gathered>) : undefined;
+    }
+
+    #next(isPeek: boolean, form = 0, max = 0): Promise<number | ArrayBuffer | undefined> {
         const piece = new Promise<number | ArrayBuffer | undefined>((resolve, reject) => {
             if (this.#hasFailed) throw this.#failed;
             requireOwner(this.handle, "the body");
             const ticket = nextTicket();
-            const now = this.readNow(ticket, isPeek);
+            const now = this.readNow(ticket, isPeek, form, max);
             if (now !== undefined) {
                 resolve(now ?? undefined);
                 return;
@@ -99,8 +105,8 @@ export class NativeStream {
         return piece;
     }
 
-    protected readNow(ticket: number, isPeek: boolean): ReturnType<typeof host.streamRead> {
-        return host.streamRead(this.handle, this.id, ticket, isPeek);
+    protected readNow(ticket: number, isPeek: boolean, form: number, max: number): ReturnType<typeof host.streamRead> {
+        return host.streamRead(this.handle, this.id, ticket, isPeek, form, max);
     }
 
     protected failure(text: string): Error {

@@ -8,6 +8,7 @@ import { host } from "../host";
 import { keepUntilSettled } from "../request_end";
 import { END, WAIT, type ChunkInput, type Consumer } from "./chunk_input";
 import { inputOf } from "./lazy_stream";
+import type { NativeStream } from "./native_stream";
 
 // What a piece is at most; a larger chunk goes in several.
 const PIECE = 65536;
@@ -17,6 +18,7 @@ export interface Source {
     read(): Promise<{ done: boolean; value?: unknown }>;
     cancel(reason: unknown): Promise<unknown> | void;
     peek?(): Promise<number | ArrayBuffer | undefined>; // see NativeStream
+    gather?: NativeStream["gather"];
     handOver?(): void; // lets the host write the body; cancel() is still called
 }
 

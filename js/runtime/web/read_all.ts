@@ -4,7 +4,7 @@
 import { resume } from "../async_context";
 import { joinBytes } from "../bytes";
 import { currentContext, isCurrent, nextTicket, putWaiting, requireCurrent } from "../current";
-import { host, Num, Side } from "../host";
+import { host, Num, Side, type JsonSource } from "../host";
 import { RejectionError } from "../reject";
 import { keepForFetch } from "../request_end";
 import type { BodyOrigin } from "./body_origin";
@@ -15,6 +15,8 @@ export const UNCOUNTED_MAX = 16384; // BODY_BUDGET_FREE
 
 // The form in which the caller uses a body.
 export type Use = "bytes" | "text" | "json";
+
+const FORMS = { bytes: 0, text: 1, json: 2 }; // enum host_stream_form
 
 class TooLargeError extends TypeError {}
 
@@ -70,7 +72,7 @@ export function admit(json: Uint8Array, origin: BodyOrigin | undefined): Uint8Ar
 }
 
 // Reads the rest of a body, whose start is first, into that collector.
-async function collect(source: Source, origin: BodyOrigin, id: number, first: Uint8Array, use: Use): Promise<Whole> {
+async function collect(source: Source, origin: BodyOrigin, id: number, first: Uint8Array | number, use: Use): Promise<Whole | JsonSource> {
     const saved = currentContext();
     const stop = (error: unknown): never => {
         Promise.resolve(source.cancel(error)).catch(() => {});
@@ -82,33 +84,45 @@ async function collect(source: Source, origin: BodyOrigin, id: number, first: Ui
             chunk = source.peek !== undefined ? resume(await source.peek(), saved) : chunkOf(resume(await source.read(), saved));
         }
         if (use === "json") resume(await add(origin, id, null), saved);
-        const whole = host.collectorTake(origin.handle, id, use !== "bytes");
-        return typeof whole === "string" ? whole : new Uint8Array(whole);
+        const whole = host.collectorTake(origin.handle, id, FORMS[use]);
+        return whole instanceof ArrayBuffer ? new Uint8Array(whole) : whole;
     } finally {
         origin.abort = undefined;
         host.collectorClose(origin.handle, id);
     }
 }
 
+const aboveMax = (origin: BodyOrigin | undefined, max: number): Error => tooLarge(origin, `the body is larger than ${max} bytes (limits.module_body_max)`);
+
 // Reads it to its end, within what a module may collect. Without an origin, a module produces it.
-// Unless it is used as bytes, the result may be decoded already.
+// Unless it is used as bytes, the result may be decoded already. Decoded JSON has its long numbers marked.
 export function readAll(source: Source, origin?: BodyOrigin): Promise<Uint8Array>;
-export function readAll(source: Source, origin: BodyOrigin | undefined, use: Use): Promise<Whole>;
-export async function readAll(source: Source, origin?: BodyOrigin, use: Use = "bytes"): Promise<Whole> {
+export function readAll(source: Source, origin: BodyOrigin | undefined, use: "bytes" | "text"): Promise<Whole>;
+export function readAll(source: Source, origin: BodyOrigin | undefined, use: Use): Promise<Whole | JsonSource>;
+export async function readAll(source: Source, origin?: BodyOrigin, use: Use = "bytes"): Promise<Whole | JsonSource> {
     const max = host.number(requireCurrent("a body"), Num.BodyMax);
     const pieces: Uint8Array[] = [];
     const saved = currentContext();
     let uncounted = origin !== undefined && isCurrent(origin.handle) ? origin : undefined;
     let length = 0;
+    const gathering = uncounted !== undefined && uncounted.length <= UNCOUNTED_MAX ? source.gather?.(FORMS[use], Math.min(max, UNCOUNTED_MAX)) : undefined;
+    const gathered = gathering === undefined ? undefined : resume(await gathering, saved);
+    const peeked = typeof gathered === "number" ? gathered : undefined;
+    if (gathered instanceof ArrayBuffer) {
+        if (gathered.byteLength <= Math.min(max, UNCOUNTED_MAX)) return new Uint8Array(gathered);
+        if (gathered.byteLength > max) throw aboveMax(origin, max);
+        return use === "json" ? resume(await admit(new Uint8Array(gathered), origin), saved) : new Uint8Array(gathered);
+    }
+    if (gathered !== undefined && typeof gathered !== "number") return gathered;
     for (;;) {
-        if (uncounted !== undefined && Math.max(length, uncounted.length) > UNCOUNTED_MAX) {
+        if (uncounted !== undefined && (peeked !== undefined || Math.max(length, uncounted.length) > UNCOUNTED_MAX)) {
             uncounted.source?.ensureOpen(); // the host may not give it after a wait
             // The first reader has reserved memory for the clones too.
             const isCounted = uncounted.counted !== undefined && resume(await uncounted.counted, saved);
             const { handle, side, copies } = uncounted;
             const id = isCounted ? undefined : host.collectorOpen(handle, side, uncounted.length, max, copies);
             if (id !== undefined) {
-                const first = pieces.length === 1 ? (pieces.pop() as Uint8Array) : joinBytes(pieces.splice(0));
+                const first = peeked ?? (pieces.length === 1 ? (pieces.pop() as Uint8Array) : joinBytes(pieces.splice(0)));
                 const whole = collect(source, uncounted, id, first, use);
                 uncounted.counted = whole.then(() => true, () => false);
                 return resume(await whole, saved);
@@ -122,7 +136,7 @@ export async function readAll(source: Source, origin?: BodyOrigin, use: Use = "b
         }
         length += chunk.length;
         if (length > max) {
-            const error = tooLarge(origin, `the body is larger than ${max} bytes (limits.module_body_max)`);
+            const error = aboveMax(origin, max);
             void source.cancel(error);
             throw error;
         }

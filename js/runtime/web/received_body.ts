@@ -1,7 +1,7 @@
 // Lazy body of the request or of the upstream's response: nothing is read before the first read().
 
 import { currentRequest, requireOwner } from "../current";
-import { host, Num, Side } from "../host";
+import { host, Num, Side, type Gathered } from "../host";
 import { BodyDecoder } from "./body_decoder";
 import { NativeStream } from "./native_stream";
 import { factsOf } from "./stream_facts";
@@ -80,14 +80,21 @@ export class ReceivedBody extends NativeStream {
         return this.id > 0 && this.#decoder === undefined ? super.peek() : this.read();
     }
 
+    override gather(form: number, max: number): Promise<Gathered> | undefined {
+        requireOwner(this.handle, "the body");
+        this.ensureOpen();
+        if (this.id > 0) return this.#decoder === undefined ? super.gather(form, max) : undefined;
+        return this.#copying === undefined ? Promise.resolve(this.#takeBuffered() ?? new ArrayBuffer(0)) : undefined;
+    }
+
     protected override length(): number {
         return this.side === Side.Request ? host.number(this.handle, Num.ContentLength) : -1;
     }
 
     // The client may disconnect between two reads.
-    protected override readNow(ticket: number, isPeek: boolean): ReturnType<typeof host.streamRead> {
+    protected override readNow(ticket: number, isPeek: boolean, form: number, max: number): ReturnType<typeof host.streamRead> {
         try {
-            return super.readNow(ticket, isPeek);
+            return super.readNow(ticket, isPeek, form, max);
         } catch (error) {
             throw currentRequest().abortReason ?? error;
         }

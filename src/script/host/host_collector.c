@@ -14,6 +14,7 @@
 #include "core/base/mem.h"
 #include "script/host/host_body.h"
 #include "script/host/host_groups.h"
+#include "script/host/host_long_numbers.h"
 #include "script/host/host_message.h"
 #include "script/host/host_stream.h"
 #include "script/jsc/heap_ledger.h"
@@ -357,14 +358,17 @@ static bool pass_to_run(struct host_collector *c)
     return true;
 }
 
-/* collectorTake(handle, id, asText): the whole body. Call collectorClose() afterwards. */
+/* collectorTake(handle, id, form): the whole body. Call collectorClose() afterwards. */
 static JSValueRef take(HOST_PARAMETERS)
 {
     struct host_collector *c = find(ctx, argc, argv);
     if (c == NULL || c->failure != NO_FAILURE)
         return jsvalue_throw(ctx, exception, "%s", failure_texts[c != NULL ? c->failure : ENDED]);
     const struct buf *data = pass_to_run(c) ? &c->run->received.copy : &c->data;
-    if (host_flag(ctx, argc, argv, 2))
+    const int form = (int)host_number(ctx, argc, argv, 2);
+    if (form == HOST_STREAM_JSON)
+        return host_long_numbers_decode(ctx, buf_str(data), false);
+    if (form == HOST_STREAM_TEXT)
         return jsvalue_decode(ctx, buf_str(data), false);
     if (data != &c->data)
         return jsvalue_array_buffer(ctx, buf_str(data), exception);

@@ -7,6 +7,7 @@
 #include "core/base/hash.h"
 #include "core/codec/json/json_long_numbers.h"
 #include "script/host/host_groups.h"
+#include "script/jsc/jsbytes.h"
 #include "script/jsc/jsvalue.h"
 
 /* The shortest long number has five characters. It gets the mark and two quotes. */
@@ -42,5 +43,16 @@ static JSValueRef decode_json(HOST_PARAMETERS)
     return v != NULL ? v : JSValueMakeUndefined(ctx);
 }
 
-const struct host_function host_long_numbers_functions[] = {{"decodeJson", decode_json},
-                                                            {NULL, NULL}};
+/* markJson(text): as host_long_numbers_decode(); undefined if it has no long number */
+static JSValueRef mark_json(HOST_PARAMETERS)
+{
+    struct jsbytes json;
+    const bool may_have_any = jsbytes_open(&json, ctx, host_argument(ctx, argc, argv, 0)) &&
+                              json_long_numbers_may_occur(json.s);
+    const JSValueRef v = may_have_any ? host_long_numbers_decode(ctx, json.s, false) : NULL;
+    jsbytes_close(&json);
+    return v != NULL && !JSValueIsString(ctx, v) ? v : JSValueMakeUndefined(ctx);
+}
+
+const struct host_function host_long_numbers_functions[] = {
+    {"decodeJson", decode_json}, {"markJson", mark_json}, {NULL, NULL}};

@@ -8,6 +8,7 @@
 
 #include "core/base/mem.h"
 #include "script/host/host_groups.h"
+#include "script/host/host_long_numbers.h"
 #include "script/jsc/heap_ledger.h"
 #include "script/jsc/jsvalue.h"
 #include "script/runs/script_pending.h"
@@ -23,9 +24,12 @@ struct host_stream {
     void *user;
     struct buf buffered;
     struct buf encoded;
-    char *error;   /* NULL unless the stream failed */
-    double ticket; /* of the waiting read; 0: none */
-    bool is_peek;  /* the last read leaves the data for host_stream_move() */
+    char *error;       /* NULL unless the stream failed */
+    double ticket;     /* of the waiting read; 0: none */
+    bool is_peek;      /* the last read leaves the data for host_stream_move() */
+    size_t gather_max; /* of the last read; 0: it takes what is there */
+    enum host_stream_form form;
+    bool is_pulling; /* in pull() */
 };
 
 static void destroy(struct host_stream *s)
@@ -81,6 +85,36 @@ static JSValueRef take_buffered(JSContextRef ctx, struct host_stream *s, JSValue
     return heap_ledger_array_buffer(ctx, bytes, len, exception);
 }
 
+/* Returns true if a read wants the whole body, and the data so far is not too much for that. */
+static bool gathers(const struct host_stream *s)
+{
+    return s->gather_max > 0 && s->error == NULL && s->buffered.len <= s->gather_max;
+}
+
+/* Returns the data of a stream that has ended, and destroys it. */
+static JSValueRef take_whole(JSContextRef ctx, struct host_stream *s, JSValueRef *exception)
+{
+    const struct str data = buf_str(&s->buffered);
+    const JSValueRef v = s->form == HOST_STREAM_JSON   ? host_long_numbers_decode(ctx, data, false)
+                         : s->form == HOST_STREAM_TEXT ? jsvalue_decode(ctx, data, false)
+                                                       : jsvalue_array_buffer(ctx, data, exception);
+    destroy(s);
+    return v;
+}
+
+/* Asks the source for more, as the reads of JavaScript would. Does not enter JavaScript. */
+static void pull(struct host_stream *s)
+{
+    if (s->is_pulling)
+        return;
+    s->is_pulling = true;
+    for (size_t len = SIZE_MAX; s->source != NULL && gathers(s) && len != s->buffered.len;) {
+        len = s->buffered.len;
+        s->source->set_window(s->user, host_stream_window(s));
+    }
+    s->is_pulling = false;
+}
+
 /* Settles the waiting read. May destroy s and its run. */
 static void settle(struct host_stream *s)
 {
@@ -90,6 +124,8 @@ static void settle(struct host_stream *s)
     s->ticket = 0;
     if (s->error != NULL) {
         script_run_settle(r, ticket, SCRIPT_RUN_REJECT, jsvalue_text(ctx, str_of(s->error)));
+    } else if (gathers(s)) {
+        script_run_settle(r, ticket, SCRIPT_RUN_RESOLVE, take_whole(ctx, s, NULL));
     } else if (s->buffered.len > 0) {
         script_run_settle(r, ticket, SCRIPT_RUN_RESOLVE, take_buffered(ctx, s, NULL));
     } else {
@@ -111,7 +147,9 @@ static void defer(struct host_stream *s)
 /* Wakes a waiting read, now or after JavaScript has returned. */
 static void wake_reader(struct host_stream *s)
 {
-    if (s->ticket > 0 && s->run->vm->entry == NULL)
+    if (s->source != NULL && gathers(s))
+        pull(s);
+    else if (s->ticket > 0 && s->run->vm->entry == NULL && !s->is_pulling)
         settle(s);
     else
         defer(s);
@@ -219,6 +257,8 @@ static JSValueRef read_now(JSContextRef ctx, struct host_stream *s, JSValueRef *
 {
     if (s->error != NULL)
         return jsvalue_throw(ctx, exception, "%s", s->error);
+    if (gathers(s))
+        return s->source == NULL ? take_whole(ctx, s, exception) : JSValueMakeUndefined(ctx);
     if (s->buffered.len > 0)
         return take_buffered(ctx, s, exception);
     if (s->source != NULL)
@@ -227,9 +267,10 @@ static JSValueRef read_now(JSContextRef ctx, struct host_stream *s, JSValueRef *
     return JSValueMakeNull(ctx);
 }
 
-/* streamRead(handle, id, ticket, isPeek): an ArrayBuffer, null at the end, or undefined if the read must
+/* streamRead(handle, id, ticket, isPeek, form, max): an ArrayBuffer, null at the end, or undefined if the read must
  * wait. The ticket is then settled with an ArrayBuffer, or undefined at the end. One read at a
- * time. A peek gets the stream's ID in place of an ArrayBuffer. */
+ * time. A peek gets the stream's ID in place of an ArrayBuffer. With max, the read waits for the
+ * end, and gets the whole body in that form. It becomes a peek if the body has more bytes. */
 static JSValueRef read(HOST_PARAMETERS)
 {
     struct script_run *r = host_run_or_detached(ctx, argc, argv, exception);
@@ -242,10 +283,15 @@ static JSValueRef read(HOST_PARAMETERS)
         return jsvalue_throw(ctx, exception, "the body is already being read");
     drop_encoded(s);
     s->is_peek = host_flag(ctx, argc, argv, 3);
-    if (s->buffered.len == 0 && s->source != NULL)
+    s->form = (enum host_stream_form)host_number(ctx, argc, argv, 4);
+    s->gather_max = (size_t)host_number(ctx, argc, argv, 5);
+    if (gathers(s))
+        pull(s);
+    else if (s->buffered.len == 0 && s->source != NULL)
         s->source->set_window(s->user, host_stream_window(s));
+    const bool is_whole = gathers(s) && s->source == NULL;
     const JSValueRef now = read_now(ctx, s, exception);
-    if (JSValueIsNull(ctx, now) || *exception != NULL)
+    if (is_whole || JSValueIsNull(ctx, now) || *exception != NULL)
         return now; /* s may be destroyed */
     if (JSValueIsUndefined(ctx, now))
         s->ticket = host_number(ctx, argc, argv, 2);

@@ -13,6 +13,9 @@ struct script_run;
 
 enum { HOST_STREAM_WINDOW = 64 * 1024 };
 
+/* How JavaScript gets a whole body. JSON is text whose long numbers are marked. */
+enum host_stream_form { HOST_STREAM_BYTES, HOST_STREAM_TEXT, HOST_STREAM_JSON };
+
 /* Both may be called while JavaScript runs, and from within host_stream_push(). */
 struct host_stream_source {
     /* Sets the total number of bytes that may be pushed from now on, replacing the previous window.

@@ -33,6 +33,9 @@ enum { SLICE_MS = 100, LAST_SLICE_US = 500, RECOVER_TRIES = 4, GRACE_DIVISOR = 4
  * needs, raises it. */
 enum { RUNTIME_CPU_MS = 1000 };
 enum { BYTES_PER_CPU_LIMIT = 2 * 1024 * 1024 }; /* see vm_entry_allow_for_body() */
+enum {
+    JSON_BYTES_PER_MS = 8 * 1024
+}; /* a text full of long numbers takes two thirds of that time */
 
 static struct script_vm *current;
 
@@ -373,6 +376,20 @@ void vm_entry_allow_for_body(struct vm_entry *e, size_t bytes)
     e->has_body_allowance = true;
     if (e->vm->host.progressed != NULL)
         e->vm->host.progressed(e->vm->host.user);
+}
+
+void vm_entry_allow_for_json(struct vm_entry *e, size_t bytes)
+{
+    if (e->run == NULL || e->run->module == NULL)
+        return;
+    const struct script_limits *limits = &e->run->module->limits;
+    const uint64_t ceiling_ms = e->vm->limits.cpu_ceiling_ms;
+    uint64_t most_ms = limits->cpu_ms + limits->body_max / JSON_BYTES_PER_MS;
+    if (ceiling_ms > 0 && most_ms > ceiling_ms)
+        most_ms = ceiling_ms;
+    const uint64_t raised_ms = e->cpu_ms + bytes / JSON_BYTES_PER_MS;
+    if (e->cpu_ms < most_ms)
+        e->cpu_ms = raised_ms < most_ms ? raised_ms : most_ms;
 }
 
 void vm_entry_load(struct vm_entry *e, const struct script_module *module)

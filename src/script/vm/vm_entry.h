@@ -59,6 +59,10 @@ void vm_entry_enter(struct vm_entry *e, const struct script_run *r);
  * may exceed limits.cpu_ceiling_ms, so the entry then reports progress while it runs. */
 void vm_entry_allow_for_body(struct vm_entry *e, size_t bytes);
 
+/* Raises the CPU limit for the runtime library's own parsing or printing of that much JSON. All raises
+ * together cover one body of the module's largest size, and stay within limits.cpu_ceiling_ms. */
+void vm_entry_allow_for_json(struct vm_entry *e, size_t bytes);
+
 /* Switches to the top-level code of that module. */
 void vm_entry_load(struct vm_entry *e, const struct script_module *module);
 

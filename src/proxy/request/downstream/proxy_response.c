@@ -374,6 +374,7 @@ static enum proxy_action begin_error(struct proxy_request *r, const struct http_
                             : http_head_find(own, HTTP_HEADER_CONTENT_TYPE) != NULL ||
                                   http_head_add(&head->headers, &r->down->arena,
                                                 STR("Content-Type"), error_type(r));
+    r->modules->x.is_own_error = true;
     if (ok)
         return proxy_response_begin(r, PROXY_RESPONDER_GATEWAY, PROXY_SOURCE_MEMORY);
     r->modules->next->is_awaited = false;
