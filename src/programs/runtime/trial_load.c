@@ -15,7 +15,6 @@
 #include "script/compiler/compiler_frame.h"
 #include "script/host/host_bindings.h"
 #include "script/jsc/jsc_library.h"
-#include "script/modules/script_trial.h"
 
 enum {
     SOCKET_FD = 4,
@@ -49,8 +48,8 @@ static json_t *unusable_of(const struct script_trial_export *x)
                      json_text_string(str_of(text)));
 }
 
-json_t *trial_load_run(const struct config *c, const json_t *environment,
-                       const struct model_module *m)
+json_t *trial_load_run(struct script_trial *trial, const struct config *c,
+                       const json_t *environment, const struct model_module *m)
 {
     const struct script_trial_options options = {.limits = script_setup_limits(&c->limits),
                                                  .bindings = host_bindings_table(),
@@ -59,7 +58,7 @@ json_t *trial_load_run(const struct config *c, const json_t *environment,
     struct err e = {0};
     struct script_trial_export unusable = {0};
     hang_guard_set(HANG_FACTOR * (uint64_t)c->limits.hang_cpu_ms);
-    const enum err_code rc = script_trial_run(&options, m, &unusable, &e);
+    const enum err_code rc = script_trial_run(trial, &options, m, &unusable, &e);
     hang_guard_set(0);
     if (unusable.why != NULL) {
         json_t *problem = unusable_of(&unusable);
@@ -69,7 +68,7 @@ json_t *trial_load_run(const struct config *c, const json_t *environment,
     return rc == ERR_OK || rc == ERR_INTERNAL ? NULL : problem_of(m, &e);
 }
 
-static json_t *respond(const struct config *c, const json_t *request)
+static json_t *respond(struct script_trial *trial, const struct config *c, const json_t *request)
 {
     struct err e = {0};
     if (!jsc_library_runs_modules(&e)) {
@@ -88,7 +87,7 @@ static json_t *respond(const struct config *c, const json_t *request)
         .bindings = json_object_get(module, "bindings"),
         .compiled = json_object_get(module, "compiled"),
     };
-    json_t *problem = trial_load_run(c, json_object_get(request, "environment"), &m);
+    json_t *problem = trial_load_run(trial, c, json_object_get(request, "environment"), &m);
     free(m.name);
     free(m.ns);
     return json_pack("{s:O?, s:b, s:[o*]}", "id", json_object_get(request, "id"), "ok", 1,
@@ -112,6 +111,7 @@ int trial_load_serve(char **args)
 {
     (void)args;
     struct config *c = NULL;
+    struct script_trial trial = {0};
     struct buf frame;
     bool ok = true;
     (void)signal(SIGTERM, SIG_IGN); /* the control process stops it */
@@ -121,13 +121,14 @@ int trial_load_serve(char **args)
         json_t *request = json_text_parse(buf_str(&frame), NULL);
         if (c == NULL)
             c = confine(request);
-        json_t *response = c != NULL ? respond(c, request) : NULL;
+        json_t *response = c != NULL ? respond(&trial, c, request) : NULL;
         buf_clear(&frame);
         ok = response != NULL && json_text_write(&frame, response) &&
              compiler_frame_write(SOCKET_FD, buf_str(&frame));
         json_decref(response);
         json_decref(request);
     }
+    script_trial_finish(&trial);
     buf_finish(&frame);
     config_destroy(c);
     return ok ? ARGUMENTS_OK : ARGUMENTS_FAILED;

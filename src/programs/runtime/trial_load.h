@@ -14,11 +14,12 @@
 
 #include "config/file/config.h"
 #include "config/model/model.h"
+#include "script/modules/script_trial.h"
 
 /* Returns the problem of m's top-level code, or NULL if it has none. environment: see struct
  * script_trial_options. Exits the process if the code hangs (programs/runtime/hang_guard.h). */
-json_t *trial_load_run(const struct config *c, const json_t *environment,
-                       const struct model_module *m);
+json_t *trial_load_run(struct script_trial *trial, const struct config *c,
+                       const json_t *environment, const struct model_module *m);
 
 /* Serves requests until EOF. Returns the exit status of the process. */
 int trial_load_serve(char **args);

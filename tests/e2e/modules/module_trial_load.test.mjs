@@ -78,6 +78,14 @@ test('code that reaches for I/O, secrets or libraries passes, and has no effect'
 test('trials do not see each other, and survive the death of their sandboxed process', async () => {
     await gateway.module('first', `(globalThis as any).left = 1; ${HANDLER}`);
     await gateway.module('second', `if ("left" in globalThis) throw new Error("shared"); ${HANDLER}`);
+    const pollutes = 'Object.defineProperty(Array.prototype, "left", { value: 1 }); Object.freeze(Response.prototype); (process.env as any).LEFT = "1";';
+    await gateway.module('pollutes', `import { EventEmitter } from "node:events"; (EventEmitter as any).left = 1; ${pollutes} process.env.REGION; ${HANDLER}`);
+    const sees = '"left" in [] || "left" in EventEmitter || Object.isFrozen(Response.prototype) || process.env.LEFT';
+    const clean = await upload('sees', `import { EventEmitter } from "node:events"; throw new Error((${sees}) ? "shared" : "clean"); ${HANDLER}`);
+    assert.match(clean.text, /top-level code throws: Error: clean/, 'also conclusive after an inconclusive trial');
+    await gateway.module('unusable', 'export const requestHandler = Number("1");');
+    await gateway.module('usable', HANDLER);
+    await gateway.put('route', routeOf('usable'));
     const isTrial = ({ pid }) => readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('--trial-load');
     const [control] = gateway.children('control');
     const { pid } = childrenOf(control.pid).find(isTrial);

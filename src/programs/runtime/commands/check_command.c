@@ -46,6 +46,7 @@ const struct usage check_command_usage = {
 };
 
 struct check {
+    struct script_trial trial;
     const char *api;
     const char *root; /* NULL: none */
     struct config *config;
@@ -134,7 +135,7 @@ static void check_load(struct check *c, const struct source *file)
     struct model_resource *module = sources_module(file);
     module->module.background = true; /* the field is unknown here, so timers prove nothing */
     json_t *environment = environment_of(c->config);
-    json_t *problem = trial_load_run(c->config, environment, &module->module);
+    json_t *problem = trial_load_run(&c->trial, c->config, environment, &module->module);
     const char *origin = json_get_string(problem, "file");
     const int line = (int)json_get_int(problem, "line");
     if (json_object_get(problem, "unusable") != NULL) {
@@ -273,6 +274,7 @@ static void check_files(struct check *c)
         check_exports(c, c->added.v[i], c->added.v[i]->compiled);
         check_load(c, c->added.v[i]);
     }
+    script_trial_finish(&c->trial);
     check_types(c);
 }
 
