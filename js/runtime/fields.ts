@@ -424,6 +424,7 @@ export class Headers {
 
     get(name: string): string | null {
         requireArguments(arguments.length, 1, "get");
+        if (name === "" && workersMode() !== undefined) return null;
         const key = headerName(name);
         let found = this.#textFor(key)?.get(key);
         for (let i = 0; i < this.#entries.length; i++) {
@@ -435,6 +436,7 @@ export class Headers {
 
     has(name: string): boolean {
         requireArguments(arguments.length, 1, "has");
+        if (name === "" && workersMode() !== undefined) return false;
         const key = headerName(name);
         return this.#isListed(key) || this.#implied(key) !== undefined;
     }

@@ -133,8 +133,12 @@ export class Project {
     #bindAssets(assets: Section): void {
         const folder = join(this.#folder, assets.required("directory"));
         const root = join(this.context.folder, folder);
-        if (join(this.context.folder, this.settings.file).startsWith(`${root}/`)) assets.fail("directory", "must not contain the wrangler file: move the assets to a folder such as public");
-        this.#bind(assets, readAssets(this.settings, folder, this.context.disk), (this.main && assets.text("binding")) ?? "ASSETS");
+        const binding = readAssets(this.settings, folder, this.context.disk);
+        // A build tool's folder is made to be published, and its .assetsignore hides the generated file.
+        const file = join(this.context.folder, this.settings.file);
+        const isHidden = (): boolean => (this.settings.file !== this.file || this.settings.values.userConfigPath !== undefined) && !binding.assets.includes(file.slice(root.length));
+        if (file.startsWith(`${root}/`) && !isHidden()) assets.fail("directory", "must not contain the wrangler file: move the assets to a folder such as public");
+        this.#bind(assets, binding, (this.main && assets.text("binding")) ?? "ASSETS");
         this.staticPolicy = { root, cacheControl: REVALIDATE, htmlCacheControl: REVALIDATE };
         if (this.context.options.command === "apply") this.warn(`assets are not uploaded: each node needs them in ${root}, which proxy.static_dirs must allow`);
     }

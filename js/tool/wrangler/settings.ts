@@ -9,12 +9,12 @@ import { isTable, ProjectError, Section, type Table } from "./section";
 const words = (text: string): string[] => text.trim().split(/\s+/);
 
 const INHERITED = words(`name main compatibility_date compatibility_flags route routes triggers assets rules alias tsconfig
-    jsx_factory jsx_fragment build limits`);
+    jsx_factory jsx_fragment build limits find_additional_modules`);
 const PER_ENVIRONMENT = words("vars define kv_namespaces services hyperdrive ratelimits");
 // They concern Cloudflare's account and dashboard, or Wrangler's own output.
 const IGNORED = words(`$schema account_id zone_id workers_dev preview_urls observability placement logpush upload_source_maps dev minify
     keep_vars keep_names no_bundle node_compat send_metrics usage_model type compliance_region migrations secrets base_dir
-    preserve_file_names find_additional_modules configPath userConfigPath topLevelName definedEnvironments targetEnvironment
+    preserve_file_names first_party_worker previews configPath userConfigPath topLevelName definedEnvironments targetEnvironment
     legacy_env python_modules`);
 
 const UNSUPPORTED = new Map([
@@ -26,6 +26,11 @@ const UNSUPPORTED = new Map([
     ["pages_build_output_dir", "Pages"],
     ...words("send_email unsafe containers wasm_modules text_blobs data_blobs tail_consumers logfwdr").map((key): [string, string] => [key, key]),
 ]);
+
+// The Worker runs without them.
+const WITHOUT_EFFECT = words("cloudchamber streaming_tail_consumers");
+// Only the top level can have them, or an environment inherits them.
+const UNSUPPORTED_INHERITED = words("site pages_build_output_dir wasm_modules text_blobs data_blobs logfwdr");
 
 const AFFECTS_ROUTING = /rout|asset|worker_?first|handling|domain|pattern|access/i;
 
@@ -62,6 +67,7 @@ function checkKeys(settings: Section, warn: (text: string) => void): void {
         const names = (bindings.length > 0 ? bindings : namesIn(value, "name")).join(", ");
         if (names !== "" && (bindings.length > 0 || UNSUPPORTED.has(key))) unsupported.push(...names.split(", "));
         if (bindings.length > 0 || UNSUPPORTED.has(key)) errors.push(`${key}: DGate does not support ${UNSUPPORTED.get(key) ?? "this kind of binding"}${names && ` (${names})`}`);
+        else if (WITHOUT_EFFECT.includes(key)) warn(`${key}: DGate does not support it, so it has no effect`);
         else if (AFFECTS_ROUTING.test(key)) errors.push(`${key}: unknown key, which may affect routing`);
         else warn(`${key}: unknown key`);
     }
@@ -69,11 +75,21 @@ function checkKeys(settings: Section, warn: (text: string) => void): void {
     if (errors.length > 0) throw new ProjectError(settings.file, errors.join("; "));
 }
 
+// Wrangler still takes a rate limit in its older form.
+function moveRateLimits(settings: Section): void {
+    if (!isTable(settings.values.unsafe)) return;
+    const unsafe = settings.section("unsafe");
+    const bindings = unsafe.sections("bindings").map(({ values }) => values);
+    const limits = bindings.filter(({ type }) => type === "ratelimit").map((limit) => Object.fromEntries(Object.entries(limit).filter(([key]) => key !== "type")));
+    settings.values.ratelimits = [...settings.list("ratelimits"), ...limits];
+    unsafe.values.bindings = bindings.filter(({ type }) => type !== "ratelimit");
+}
+
 function selectEnvironment(top: Section, environments: Section, name: string): Section {
     if (!environments.keys.includes(name)) top.fail("env", `there is no environment "${name}"; the file has ${environments.keys.join(", ")}`);
     const own = environments.section(name).values;
     const hasRoutes = "route" in own || "routes" in own;
-    const isInherited = (key: string): boolean => (/^routes?$/.test(key) ? !hasRoutes : INHERITED.includes(key) || key === "site" || AFFECTS_ROUTING.test(key));
+    const isInherited = (key: string): boolean => (/^routes?$/.test(key) ? !hasRoutes : INHERITED.includes(key) || UNSUPPORTED_INHERITED.includes(key) || AFFECTS_ROUTING.test(key));
     const inherited = Object.fromEntries(Object.entries(top.values).filter(([key]) => isInherited(key)));
     return new Section({ ...inherited, name: `${top.required("name")}-${name}`, ...own }, top.file);
 }
@@ -89,6 +105,9 @@ export function readSettings(file: string, text: string, environment: string | u
         settings.values.name = `${settings.required("name")}-${environment}`;
     }
     omission.apply(settings.values);
+    moveRateLimits(settings);
     checkKeys(settings, warn);
+    if (settings.values.find_additional_modules === true) warn("find_additional_modules: DGate bundles only the files that an import names literally, so a computed import() of another file fails");
+    if (settings.section("limits").values.subrequests !== undefined) warn("limits.subrequests: DGate does not support it, so it has no effect");
     return settings;
 }

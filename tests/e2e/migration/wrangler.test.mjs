@@ -79,6 +79,49 @@ test('check names what cannot work', async (t) => {
     }
 });
 
+test('each key of the schema of Wrangler is supported, harmless or reported', async (t) => {
+    const SUPPORTED = `env name main compatibility_date compatibility_flags route routes triggers assets rules alias tsconfig jsx_factory jsx_fragment
+        vars define kv_namespaces services hyperdrive ratelimits secrets`.split(/\s+/);
+    const HARMLESS = `$schema account_id preserve_file_names base_dir workers_dev preview_urls migrations no_bundle minify keep_names first_party_worker logpush
+        upload_source_maps placement observability compliance_region python_modules previews legacy_env send_metrics dev keep_vars`.split(/\s+/);
+    const { definitions } = JSON.parse(readFileSync(new URL('../../../node_modules/wrangler/config-schema.json', import.meta.url), 'utf8'));
+    const WARNED = { find_additional_modules: true, limits: { subrequests: 5 }, build: { command: 'make' }, cloudchamber: { image: 'a' }, streaming_tail_consumers: [{ service: 'a' }] };
+    const rejected = Object.keys(definitions.RawConfig.properties).filter((key) => ![...SUPPORTED, ...HARMLESS, ...Object.keys(WARNED)].includes(key));
+    const dir = npmProject(t, { 'index.js': responding('1') });
+    const check = async (keys, more) => {
+        const values = Object.fromEntries(keys.map((key) => [key, [{ binding: 'B' }]]));
+        writeFiles(dir, { 'wrangler.json': JSON.stringify({ name: 'shop', main: 'index.js', ...values, ...more }) });
+        return dgate(dir, ['check']);
+    };
+    const { status, stderr } = await check(HARMLESS, WARNED);
+    assert.equal(status, 0, stderr);
+    assert.deepEqual(stderr.match(/(?<=warn.*wrangler\.json: )\w+/g)?.sort(), Object.keys(WARNED).sort(), stderr);
+    assert.doesNotMatch(stderr, /unknown key/);
+    // An error has a limited length.
+    for (let i = 0; i < rejected.length; i += 6) {
+        const { stderr: errors } = await check(rejected.slice(i, i + 6));
+        for (const key of rejected.slice(i, i + 6)) assert.match(errors, new RegExp(`\\b${key}: DGate does not support`));
+    }
+});
+
+test('a Vite build without a Worker is served without its wrangler file, and unsafe.bindings may be a rate limit', async (t) => {
+    const spa = { name: 'spa', assets: { not_found_handling: 'single-page-application' } };
+    const limit = { name: 'LIMITER', type: 'ratelimit', namespace_id: '1', simple: { limit: 1, period: 60 } };
+    const dir = npmProject(t, {
+        'spa/wrangler.json': JSON.stringify(spa), 'spa/.wrangler/deploy/config.json': '{"configPath": "../../dist/wrangler.json"}',
+        'spa/dist/wrangler.json': JSON.stringify({ ...spa, assets: { ...spa.assets, directory: '.' } }),
+        'spa/dist/.assetsignore': 'wrangler.json\n', 'spa/dist/index.html': 'page',
+        'api/wrangler.json': JSON.stringify({ name: 'api', main: 'index.js', unsafe: { bindings: [limit] } }),
+        'api/index.js': responding('(await env.LIMITER.limit({ key: "a" })).success'),
+        'dgate.yaml': 'sites:\n  http://spa.localhost: ./spa/wrangler.json\n  http://api.localhost: ./api/wrangler.json\n',
+    });
+    const dev = await startDev(t, dir);
+    const get = async (host, path = '/') => (await dev.get(path, { headers: { host: `${host}.localhost` } })).text;
+    assert.deepEqual([await get('spa'), await get('spa', '/wrangler.json'), await get('api'), await get('api')], ['page', 'page', 'true', 'false']);
+    writeFiles(dir, { 'spa/dist/.assetsignore': '' });
+    assert.match((await dgate(dir, ['check'])).stderr, /must not contain the wrangler file/);
+});
+
 test('apply needs a host, uses a namespace of its own, and leaves other hosts alone', (t) => withGateway({ workers: 1 }, async (gateway) => {
     const dir = npmProject(t, {
         'wrangler.toml': `${HEAD}triggers.crons = ["${CRON}"]\n[env.live]\nvars.N = 1\nroutes = ["http://shop.test/api/*", "http://shop.test/v*"]`,

@@ -50,6 +50,11 @@ test('other modules of the namespace see nothing of the mode', async () => {
     assert.deepEqual((await gateway.proxy('/plain', options)).json, ['undefined', 'DGate', '', '192.0.2.7', 'CH']);
 });
 
+test('a header without a name is missing, as in workerd', async () => {
+    const get = await serve('nameless', responding('[q.headers.get(""), q.headers.has("")]'), {});
+    assert.deepEqual(await get(), [null, false]);
+});
+
 test('a large KV value is rejected with the limit', async () => {
     const get = await serve('kv', responding('env.KV.put("a", "x".repeat(200000)).catch(String)'), { KV: { kv: 'a' } });
     assert.match(await get(), /131072.*limits\.storage_value_max/);
