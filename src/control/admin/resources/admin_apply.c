@@ -18,6 +18,7 @@
 #include "core/base/mem.h"
 #include "core/base/utf8.h"
 #include "core/codec/json/json_access.h"
+#include "core/codec/json/json_exact.h"
 #include "core/codec/text_encoding.h"
 #include "core/codec/x509/local_ca.h"
 #include "core/codec/yaml/yaml.h"
@@ -297,6 +298,11 @@ static void parse(struct admin_job *job, struct store_read *read)
     (void)read;
     s->body = s->is_yaml ? parse_yaml(buf_str(&s->text), &s->error)
                          : admin_request_parse_object(buf_str(&s->text), &s->error);
+    if (s->body != NULL && !s->is_yaml &&
+        json_exact_check(buf_str(&s->text), &s->error) != ERR_OK) {
+        json_decref(s->body);
+        s->body = NULL;
+    }
     buf_finish(&s->text);
 }
 

@@ -9,6 +9,7 @@
 #include "core/base/buf.h"
 #include "core/base/vec.h"
 #include "core/codec/json/json.h"
+#include "core/codec/json/json_exact.h"
 #include "core/codec/text_encoding.h"
 
 enum { PATH_BYTES_MAX = 4096 };
@@ -201,7 +202,7 @@ json_t *json_document_parse(struct str text, value_scalar_fn on_scalar, void *us
                      .on_scalar = on_scalar,
                      .user = user,
                      .e = e};
-    w.root = json_text_parse(text, e);
+    w.root = json_exact_parse(text, e);
     if (w.root == NULL)
         return NULL;
     w.lines = value_lines_create();

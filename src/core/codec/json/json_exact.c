@@ -18,10 +18,10 @@ static struct str significant(struct str number)
     size_t end = 0;
     while (end < number.len && !is_one_of(number.p[end], "eE"))
         end++;
-    while (end > 0 && is_one_of(number.p[end - 1], "0.-"))
+    while (end > 0 && is_one_of(number.p[end - 1], "0.-+"))
         end--;
     size_t start = 0;
-    while (start < end && is_one_of(number.p[start], "0.-"))
+    while (start < end && is_one_of(number.p[start], "0.-+"))
         start++;
     return str_slice(number, start, end);
 }
@@ -39,19 +39,23 @@ static bool have_same_digits(struct str a, struct str b)
     return i == a.len && k == b.len;
 }
 
+bool json_exact_keeps(struct str number, const json_t *value)
+{
+    struct buf written;
+    buf_init(&written, WRITTEN_MAX);
+    const bool is_same = json_text_write(&written, value) &&
+                         have_same_digits(significant(number), significant(buf_str(&written)));
+    buf_finish(&written);
+    return is_same;
+}
+
 static bool is_kept(struct str number)
 {
     const bool is_scaled = str_contains(number, STR("e")) || str_contains(number, STR("E"));
     if (!is_scaled && (number.len <= DBL_DIG || !str_contains(number, STR("."))))
         return true;
-    struct buf written;
-    json_t *value = json_text_parse(number, NULL);
-    buf_init(&written, WRITTEN_MAX);
-    const bool is_same = value != NULL && json_text_write(&written, value) &&
-                         have_same_digits(significant(number), significant(buf_str(&written)));
-    buf_finish(&written);
-    json_decref(value);
-    return is_same;
+    json_auto_t *value = json_text_parse(number, NULL);
+    return value != NULL && json_exact_keeps(number, value);
 }
 
 /* Returns the end of the string or number at i, or else i + 1. */
@@ -85,4 +89,10 @@ enum err_code json_exact_check(struct str text, struct err *e)
         }
     }
     return ERR_OK;
+}
+
+json_t *json_exact_parse(struct str text, struct err *e)
+{
+    json_auto_t *value = json_text_parse(text, e);
+    return value != NULL && json_exact_check(text, e) == ERR_OK ? json_incref(value) : NULL;
 }

@@ -13,6 +13,7 @@
 #include "core/base/mem.h"
 #include "core/base/vec.h"
 #include "core/codec/json/json_access.h"
+#include "core/codec/json/json_exact.h"
 #include "core/codec/json/json_members.h"
 #include "core/codec/text_encoding.h"
 #include "core/codec/yaml/yaml_error.h"
@@ -70,6 +71,7 @@ struct parse {
     struct anchors anchors;
     json_t *anchor_ids; /* name to index in anchors */
     json_t *root;
+    bool is_exact;
     size_t nodes;
     size_t nodes_max;
     size_t bytes; /* total of keys and scalars so far */
@@ -272,6 +274,11 @@ static json_t *resolve_scalar(struct parse *p, const yaml_event_t *event, struct
         json_decref(value);
         value = NULL;
         problem = "the value does not match its tag";
+    }
+    if (p->is_exact && json_is_real(value) && !json_exact_keeps(text, value)) {
+        json_decref(value);
+        value = NULL;
+        problem = "number would lose precision: put it in quotes";
     }
     if (value == NULL)
         (void)fail(p, event, problem);
@@ -500,6 +507,7 @@ struct options {
     bool is_stream;
     value_scalar_fn on_scalar;
     void *user;
+    bool is_exact;
 };
 
 static json_t *parse_text(struct str text, struct options o, struct value_lines **lines,
@@ -510,6 +518,7 @@ static json_t *parse_text(struct str text, struct options o, struct value_lines 
                       .text = text_encoding_strip_bom(text),
                       .root = o.is_stream ? json_array() : NULL,
                       .is_stream = o.is_stream,
+                      .is_exact = o.is_exact,
                       .nodes_max = o.nodes_max};
     if (yaml_parser_initialize(&p.parser) == 0)
         abort();
@@ -538,12 +547,19 @@ static json_t *parse_text(struct str text, struct options o, struct value_lines 
 json_t *yaml_parse(struct str text, value_scalar_fn on_scalar, void *user,
                    struct value_lines **lines, struct err *e)
 {
-    return parse_text(text, (struct options){YAML_NODES_MAX, false, on_scalar, user}, lines, e);
+    return parse_text(text, (struct options){YAML_NODES_MAX, false, on_scalar, user, true}, lines,
+                      e);
 }
 
 json_t *yaml_parse_large(struct str text, struct err *e)
 {
     return parse_text(text, (struct options){.nodes_max = YAML_NODES_MAX + text.len / 4}, NULL, e);
+}
+
+json_t *yaml_parse_large_exact(struct str text, struct err *e)
+{
+    const struct options o = {.nodes_max = YAML_NODES_MAX + text.len / 4, .is_exact = true};
+    return parse_text(text, o, NULL, e);
 }
 
 json_t *yaml_parse_documents(struct str text, struct err *e)

@@ -13,7 +13,7 @@ enum { YAML_NODES_MAX = 100000 };
 /* Parses one YAML 1.1 document, after an optional byte-order mark. on_scalar may be NULL.
  *
  * Plain scalars follow the YAML 1.2 core schema: null, bool, int, float, otherwise string. A number
- * that neither int64 nor a finite double can hold is an error. A replaced plain scalar is resolved
+ * that neither int64 nor a finite double can hold is an error, and so is one that would lose digits. A replaced plain scalar is resolved
  * in the same way, but never becomes a map or list. Quoted and block scalars are always strings.
  *
  * Supports anchors, aliases and merge keys (a map or a list of maps), within YAML_NODES_MAX and 64
@@ -26,6 +26,9 @@ json_t *yaml_parse(struct str text, value_scalar_fn on_scalar, void *user,
                    struct value_lines **lines, struct err *e) __attribute__((warn_unused_result));
 
 /* The same for a local file, with one more node for every 4 bytes of text. */
+json_t *yaml_parse_large_exact(struct str text, struct err *e) __attribute__((warn_unused_result));
+
+/* The same for the file of another program: a long fraction is rounded. */
 json_t *yaml_parse_large(struct str text, struct err *e) __attribute__((warn_unused_result));
 
 /* The same for a file of several documents, such as Kubernetes manifests. Returns an array. */

@@ -109,7 +109,7 @@ static enum exit_status send(const struct edit *e, json_t *after, const json_t *
 static enum exit_status apply(const struct edit *e, struct str text)
 {
     struct err why = {0};
-    json_t *given = value_file_parse(text, &why);
+    json_t *given = value_file_parse_exact(text, &why);
     if (!json_is_object(given)) {
         json_decref(given);
         return diag_usage("%s",

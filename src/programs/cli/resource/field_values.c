@@ -12,6 +12,7 @@
 #include "core/base/utf8.h"
 #include "core/codec/base64.h"
 #include "core/codec/json/json_access.h"
+#include "core/codec/json/json_exact.h"
 #include "core/codec/text_encoding.h"
 #include "programs/cli/term/diag.h"
 #include "programs/cli/term/field_text.h"
@@ -176,6 +177,11 @@ enum exit_status field_values_set(json_t *object, enum model_kind kind, struct s
         return diag_usage("%.*s: invalid UTF-8", STR_ARG(key));
     if (f == NULL)
         return report_unknown_field(kind, key);
+    struct err e = {0};
+    json_auto_t *parsed =
+        f->type == FIELDS_JSON || f->type == FIELDS_POLICIES ? json_text_parse(text, NULL) : NULL;
+    if (parsed != NULL && json_exact_check(text, &e) != ERR_OK)
+        return diag_usage("%.*s: %s", STR_ARG(key), e.msg);
     json_t *value = read_value(f, key, text);
     if (value == NULL)
         return report_invalid_value(f, text);
@@ -191,7 +197,7 @@ static enum exit_status set_json(json_t *object, enum model_kind kind, struct st
     struct err e = {0};
     if (!utf8_is_valid(key))
         return diag_usage("%.*s: invalid UTF-8", STR_ARG(key));
-    json_t *value = text.len > 0 ? json_text_parse(text, &e) : json_string("");
+    json_t *value = text.len > 0 ? json_exact_parse(text, &e) : json_string("");
     if (value == NULL)
         return diag_usage("%.*s: invalid JSON: %s; use %.*s=TEXT for a string", STR_ARG(key), e.msg,
                           STR_ARG(key));

@@ -77,7 +77,7 @@ static enum exit_status parse_field(struct parser *r)
 static enum exit_status read_resource_file(struct parser *r, const char *path)
 {
     struct err e = {0};
-    json_t *value = value_file_read(path, &e);
+    json_t *value = value_file_read_with(path, value_file_parse_exact, &e);
     enum exit_status status = EXIT_STATUS_OK;
     if (value == NULL) {
         status = diag_usage("%s", e.msg);

@@ -2,6 +2,7 @@
 
 #include "config/file/file_text.h"
 #include "core/codec/json/json.h"
+#include "core/codec/json/json_exact.h"
 #include "core/codec/text_encoding.h"
 #include "core/codec/yaml/yaml.h"
 
@@ -10,6 +11,11 @@ enum { FILE_MAX = 64 * 1024 * 1024 };
 json_t *value_file_parse(struct str text, struct err *e)
 {
     return yaml_is_json(text) ? json_text_parse(text, e) : yaml_parse_large(text, e);
+}
+
+json_t *value_file_parse_exact(struct str text, struct err *e)
+{
+    return yaml_is_json(text) ? json_exact_parse(text, e) : yaml_parse_large_exact(text, e);
 }
 
 json_t *value_file_read(const char *path, struct err *e)

@@ -18,4 +18,7 @@ json_t *value_file_read_with(const char *path, json_t *(*parse)(struct str text,
 /* Like value_file_read(), for text in memory. */
 json_t *value_file_parse(struct str text, struct err *e) __attribute__((warn_unused_result));
 
+/* The same for a resource: a number that would lose digits is an error. */
+json_t *value_file_parse_exact(struct str text, struct err *e) __attribute__((warn_unused_result));
+
 #endif
