@@ -4,7 +4,7 @@ import { listOf, type Fields } from "../offline/resources";
 import { splitUrl } from "../offline/server";
 import { isAdmitted, isSameForward, lostGuard, lostRestriction, rejectingGuard } from "./guards";
 import { asInsider, limitProbes, policyProbes } from "./policy_probes";
-import { observe, type Aspects, type Observation, type Probe } from "./probe";
+import { hasQuota, observe, type Aspects, type Observation, type Probe } from "./probe";
 import { keyOf } from "./side";
 import type { Sides } from "./sides";
 
@@ -32,6 +32,7 @@ export interface Effect extends Outcome {
 
 const CONFIRMATIONS = 3;
 const SAMPLES = 64;
+const SENT_REPEATS_MAX = 1001;
 const CHOICES_MAX = 12; // an aspect with more values is random
 
 // If the request takes another way, all its other aspects differ too.
@@ -169,7 +170,8 @@ export class Comparison {
         }
         if (routed.length < 2) return;
         const limits = routed.map(({ side, route }) => limitProbes(base, side, route as Fields));
-        if (JSON.stringify(limits[0]) !== JSON.stringify(limits[1])) for (const probe of limits.flat()) await this.#send(probe);
+        const affordable = limits.flat().filter((probe) => (probe.repeat ?? 0) <= SENT_REPEATS_MAX || !routed.some(hasQuota));
+        if (JSON.stringify(limits[0]) !== JSON.stringify(limits[1])) for (const probe of affordable) await this.#send(probe);
         await this.#checkRestrictions(pair);
     }
 

@@ -7,7 +7,6 @@ import type { Probe } from "./probe";
 import { withHeaders, withValue } from "./route_probes";
 import type { Side } from "./side";
 
-const REPEAT_MAX = 1000;
 
 const loginOf = (auth: Fields | undefined): Fields | undefined => auth?.login ?? auth?.oidc;
 
@@ -115,6 +114,6 @@ export function limitProbes(probe: Probe, side: Side, route: Fields): Probe[] {
     const method = listOf(route.methods).some((each) => each === "*" || each === "POST") ? "POST" : probe.method;
     return [
         ...(bytes > 0 ? [{ ...probe, method, bodyBytes: bytes + 1 }] : []),
-        ...counts.filter((count) => count > 0 && count <= REPEAT_MAX).map((count) => ({ ...probe, repeat: count + 1 })),
+        ...counts.filter((count) => count > 0).map((count) => ({ ...probe, repeat: count + 1 })),
     ];
 }

@@ -1,7 +1,7 @@
 // Probes: sends a request to one side, plays its upstreams, and records what a client and an upstream can see.
 
 import { ask } from "dgate/tool";
-import type { Fields } from "../offline/resources";
+import { listOf, type Fields } from "../offline/resources";
 import { encodeCaller, splitUrl, type Caller } from "../offline/server";
 import type { Trace } from "../offline/trace";
 import type { Fields as Headers, ResponseEvent, UpstreamEvent } from "../test/tool";
@@ -103,7 +103,7 @@ function redirectOf(aspects: Aspects, url: string): string | undefined {
     return target.hostname === new URL(url).hostname && splitUrl(target.href) ? target.href : undefined;
 }
 
-async function send(side: Side, probe: Probe, fresh: boolean): Promise<Observation> {
+async function send(side: Side, probe: Probe, fresh: boolean, earlier = 0): Promise<Observation> {
     const calls: UpstreamEvent[] = [];
     const bytes = probe.bodyBytes ?? 0;
     running.set(side.server.id, { probe, calls });
@@ -117,6 +117,7 @@ async function send(side: Side, probe: Probe, fresh: boolean): Promise<Observati
         caller: encodeCaller(probe.caller),
         probe: true,
         fresh,
+        earlier,
         purge: lastRoutes.get(side),
     });
     const trace: Trace = response.trace === undefined ? { steps: [] } : JSON.parse(response.trace);
@@ -136,9 +137,13 @@ async function loops(side: Side, probe: Probe, first: string): Promise<boolean> 
     return url !== undefined;
 }
 
+export const hasQuota = ({ side, route }: Observation): boolean => route !== undefined && listOf(side.policiesOf(route).quota).length > 0;
+
+// Rate limits take the tokens of all repeats at once, so none refills meanwhile. A quota counts only requests that are sent.
 export async function observe(side: Side, probe: Probe): Promise<Observation> {
-    let result = await send(side, probe, true);
-    for (let i = 1; i < (probe.repeat ?? 1); i++) result = await send(side, probe, false);
+    const earlier = (probe.repeat ?? 1) - 1;
+    let result = await send(side, probe, true, earlier);
+    if (earlier > 0 && hasQuota(result)) for (let i = 0; i <= earlier; i++) result = await send(side, probe, i === 0);
     if (result.redirect !== undefined && (await loops(side, probe, result.redirect))) result.aspects.redirects = "endless loop";
     return result;
 }

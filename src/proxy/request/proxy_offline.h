@@ -10,6 +10,8 @@ struct proxy_offline_hooks {
     /* Returns the chosen caller as the data of a credential, in JSON; empty: none. */
     struct str (*caller)(const struct exchange *x);
     void (*traced)(const struct exchange *x, struct str json);
+    /* The current request finds its rate limits as after so many equal ones at the same moment. */
+    uint32_t earlier;
 };
 
 /* Set only if offline_is_on. */

@@ -32,6 +32,12 @@ test('--fail-on change fails for a change that was not compared', async (t) => {
     assert.match(stderr, /a change was not compared/);
 });
 
+test('a changed rate limit of any size is compared', async (t) => {
+    const { stdout, stderr } = await planFiles(folder(t), site({ rateLimit: '1000/1m' }), site({ rateLimit: '50000/1m' }));
+    assert.match(stdout, /1001 times.*\n +(status: )?429 -> 200/, stderr);
+    assert.doesNotMatch(stdout, /Not compared/);
+});
+
 test('a second checkout is no change', async (t) => {
     const file = JSON.stringify(site({ folder: './public' }));
     const dir = folder(t, { 'dgate.json': file, 'public/a.txt': 'a', 'base/dgate.json': file, 'base/public/a.txt': 'a' });

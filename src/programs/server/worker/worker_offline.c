@@ -33,6 +33,8 @@ bool worker_offline_find_country(void *user, struct str address, struct str *ret
 static void reset_state(struct node_segment *node, const json_t *request)
 {
     const json_t *route = json_object_get(request, "purge");
+    const json_int_t earlier = json_get_int(request, "earlier");
+    proxy_offline_hooks.earlier = earlier > UINT32_MAX ? UINT32_MAX : (uint32_t)earlier;
     if (json_get_bool(request, "fresh")) {
         struct node_rate *rate = node_segment_rate(node);
         memset(rate->buckets, 0, node_rate_size(rate->mask + 1));
@@ -84,6 +86,7 @@ static const char *on_request(void *user, struct exchange *x, const json_t *requ
 void worker_offline_open(struct worker *w, http_server_fn handle)
 {
     handler = handle;
-    proxy_offline_hooks = (struct proxy_offline_hooks){caller_of, offline_link_set_trace};
+    proxy_offline_hooks =
+        (struct proxy_offline_hooks){.caller = caller_of, .traced = offline_link_set_trace};
     offline_link_open(w->loop, on_request, w);
 }

@@ -4,6 +4,7 @@
  *   caller   see proxy/request/proxy_offline.h; such a request also passes a client CA
  *   country  of its address
  *   fresh    true: rate limits and quotas are reset first
+ *   earlier  with fresh: so many equal requests have just taken tokens of its rate limits
  *   purge    [namespace, route] whose cached responses are purged first */
 #ifndef PROGRAMS_SERVER_WORKER_WORKER_OFFLINE_H
 #define PROGRAMS_SERVER_WORKER_WORKER_OFFLINE_H

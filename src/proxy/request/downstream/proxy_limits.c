@@ -20,6 +20,7 @@
 #include "proxy/request/downstream/cluster_rates.h"
 #include "proxy/request/downstream/rate_headers.h"
 #include "proxy/request/proxy_error.h"
+#include "proxy/request/proxy_offline.h"
 #include "proxy/request/proxy_state.h"
 #include "proxy/request/request_variable.h"
 
@@ -105,10 +106,20 @@ static struct cluster_rates_bucket locate(const struct proxy_options *o,
     return (struct cluster_rates_bucket){.key = key, .rate = s->rate};
 }
 
+static void take_earlier(struct node_rate *rates, const struct cluster_rates_bucket *b,
+                         uint64_t now_ns)
+{
+    const uint32_t earlier = proxy_offline_hooks.earlier;
+    const uint64_t ns = b->rate.period_ns * (earlier < b->rate.burst ? earlier : b->rate.burst);
+    node_rate_charge(rates, b->key, ns, ns, now_ns);
+}
+
 /* Returns 0, or the nanoseconds until the bucket has a token. */
 static uint64_t take(const struct proxy_options *o, const struct cluster_rates_bucket *b,
                      uint64_t now_ns)
 {
+    if (proxy_offline_hooks.earlier > 0)
+        take_earlier(node_segment_rate(o->node), b, now_ns);
     return b->block.burst > 0
                ? cluster_rates_take(o->cluster_rates, b, now_ns)
                : node_rate_take(node_segment_rate(o->node), b->key, &b->rate, now_ns);
