@@ -35,6 +35,7 @@ struct admin {
     struct admin_account_cache *accounts; /* NULL without a store */
     struct admin_stats_history *history;  /* NULL: statistics are disabled */
     struct change_index *log_index;       /* index of the change log */
+    struct admin_page *last_page;         /* NULL until a list has a further page */
     struct admin_backup *backup;          /* the backup in progress, or NULL */
     bool is_restoring;                    /* a backup file is being parsed */
     char *version;

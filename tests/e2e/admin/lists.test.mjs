@@ -32,6 +32,19 @@ test('10,000 routes come as one list', async () => {
     assert.deepEqual([head.status, head.text], [200, '']);
 });
 
+test('a page that continues the last one sees a write between them', async () => {
+    const page = async (offset) => {
+        const { count, data } = (await gateway.admin('GET', `/api/v1/route?limit=2&offset=${offset}`)).json;
+        return [count, ...data.map((r) => r.name)].join(' ');
+    };
+    for (const offset of [0, 2, 5, 1]) assert.equal(await page(offset), `${ROUTES} r0000${offset} r0000${offset + 1}`);
+    await gateway.put('route', { name: 'a', paths: ['/a'] });
+    assert.equal(await page(3), `${ROUTES + 1} r00002 r00003`);
+    await gateway.admin('DELETE', '/api/v1/route/a');
+    assert.equal(await page(5), `${ROUTES} r00005 r00006`);
+    assert.equal((await gateway.admin('GET', '/api/v1/service?offset=7')).json.count, 0);
+});
+
 test('a client that does not read holds up nobody, and gets the rest when it does', async () => {
     const answer = await new Promise((done, fail) => http.get(`${gateway.adminUrl}/api/v1/route`, { agent: false }, done).on('error', fail));
     await new Promise((done) => answer.once('readable', done));

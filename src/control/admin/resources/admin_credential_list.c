@@ -6,6 +6,7 @@
 #include "control/admin/admin_lookup.h"
 #include "control/admin/admin_request.h"
 #include "control/admin/admin_response.h"
+#include "control/admin/resources/admin_page.h"
 #include "control/admin/resources/admin_stored.h"
 #include "core/base/container.h"
 #include "core/codec/json/json_access.h"
@@ -22,8 +23,7 @@ static const struct {
 struct listing {
     struct admin_request_page page;
     size_t prefix_length; /* of the collection's keys */
-    uint64_t seen;
-    size_t bytes; /* decoded so far; a page of very large documents ends early */
+    size_t bytes;         /* decoded so far; a page of very large documents ends early */
     json_t *array;
 };
 
@@ -57,16 +57,18 @@ static json_t *describe(const struct model_document *d, const char *type)
                      short_text(json_object_get(d->data, "limitKey")), "createdAt", d->created_at);
 }
 
+static bool is_credential(const struct admin_request *rq, struct str key, struct str prefix)
+{
+    (void)rq;
+    return type_of(str_skip(key, prefix.len)) != NULL;
+}
+
 static bool on_document(void *user, struct str key, struct str value)
 {
     struct listing *l = user;
     const char *type = type_of(str_skip(key, l->prefix_length));
-    if (type == NULL)
-        return true;
-    const uint64_t index = l->seen++;
-    if (index < l->page.offset || index - l->page.offset >= l->page.limit ||
-        l->bytes > PAGE_BYTES_MAX)
-        return true;
+    if (l->bytes > PAGE_BYTES_MAX)
+        return false;
     l->bytes += value.len;
     struct model_resource *r = admin_lookup_decode(MODEL_DOCUMENT, value);
     if (r != NULL)
@@ -85,8 +87,9 @@ static void reply(struct admin_request *rq, struct store_read *read,
     if (stored_resource_exists(read, &collection) && model_key(&prefix, documents)) {
         l->prefix_length = prefix.len;
         l->array = json_array();
-        store_each(read, STORE_DOCUMENTS, buf_str(&prefix), STR(""), on_document, l);
-        admin_response_list(rq, l->array, (size_t)l->seen);
+        const struct admin_page_list list = {STORE_DOCUMENTS, buf_str(&prefix), is_credential,
+                                             on_document, l};
+        admin_response_list(rq, l->array, (size_t)admin_page_read(rq, read, &list, &l->page));
     } else {
         admin_stored_reply_not_found(rq, &collection);
     }

@@ -5,6 +5,7 @@
 #include "control/admin/admin_response.h"
 #include "control/admin/auth/admin_account.h"
 #include "control/admin/resources/admin_list.h"
+#include "control/admin/resources/admin_page.h"
 #include "core/codec/json/json_access.h"
 #include "core/codec/json/json_scan.h"
 #include "state/change/stored_resource.h"
@@ -69,25 +70,22 @@ void admin_stored_reply(struct admin_request *rq, struct store_read *read,
 struct listing {
     struct admin_request *rq;
     struct store_read *read;
-    const struct admin_request_page *page;
-    uint64_t seen;
     size_t bytes;
     size_t memory; /* of the parsed page */
     json_t *array;
 };
 
+static bool can_list(const struct admin_request *rq, struct str key, struct str prefix)
+{
+    (void)prefix;
+    return admin_authz_can_list(rq, key);
+}
+
 static bool on_stored(void *user, struct str key, struct str value)
 {
     struct listing *l = user;
-    if (!admin_authz_can_list(l->rq, key))
-        return true;
-    const uint64_t index = l->seen++;
-    if (index < l->page->offset || index - l->page->offset >= l->page->limit)
-        return true;
-    if (l->memory > PAGE_MEMORY_MAX || (l->bytes > 0 && value.len > PAGE_BYTES_MAX - l->bytes)) {
-        l->bytes = PAGE_BYTES_MAX;
-        return true;
-    }
+    if (l->memory > PAGE_MEMORY_MAX || (l->bytes > 0 && l->bytes + value.len > PAGE_BYTES_MAX))
+        return false;
     l->bytes += value.len;
     l->memory += json_scan_measure(store_value_json(value)).memory;
     struct model_resource *r = admin_list_decode(l->rq, l->read, key, value);
@@ -100,7 +98,8 @@ static bool on_stored(void *user, struct str key, struct str value)
 void admin_stored_reply_list(struct admin_request *rq, struct store_read *read, struct str prefix,
                              const struct admin_request_page *page)
 {
-    struct listing l = {.rq = rq, .read = read, .page = page, .array = json_array()};
-    store_each(read, stored_resource_table(rq->kind), prefix, STR(""), on_stored, &l);
-    admin_response_list(rq, l.array, (size_t)l.seen);
+    struct listing l = {.rq = rq, .read = read, .array = json_array()};
+    const struct admin_page_list list = {stored_resource_table(rq->kind), prefix, can_list,
+                                         on_stored, &l};
+    admin_response_list(rq, l.array, (size_t)admin_page_read(rq, read, &list, page));
 }

@@ -41,6 +41,7 @@
 #include "control/admin/resources/admin_document.h"
 #include "control/admin/resources/admin_export.h"
 #include "control/admin/resources/admin_history.h"
+#include "control/admin/resources/admin_page.h"
 #include "control/admin/resources/admin_password.h"
 #include "control/admin/resources/admin_promote.h"
 #include "control/admin/resources/admin_resource.h"
@@ -255,6 +256,7 @@ void admin_destroy(struct admin *a)
     admin_account_cache_destroy(a->accounts);
     admin_stats_history_destroy(a->history);
     change_index_destroy(a->log_index);
+    admin_page_destroy(a->last_page);
     free(a->version);
     free(a);
 }
