@@ -59,6 +59,8 @@ const struct policies_field *policies_field_at(const char *path)
 
 const char *policies_name_in(const char *section, const struct policies_field *f)
 {
+    if (section[0] != '\0' && section[0] != f->path[0]) /* most fields of the table */
+        return NULL;
     const size_t len = strlen(section);
     if (len > 0 && (strncmp(f->path, section, len) != 0 || f->path[len] != '.'))
         return NULL;
