@@ -200,7 +200,7 @@ static void read_tree(json_t *tree, const char *dir, struct report *r, struct re
     top_level_finish(&top);
 }
 
-static enum err_code load(const char *path, bool tags_files, struct report *r,
+static enum err_code load(const char *path, bool is_for_bundling, struct report *r,
                           struct resource_file *ret, struct err *e)
 {
     struct buf text;
@@ -221,13 +221,18 @@ static enum err_code load(const char *path, bool tags_files, struct report *r,
     key_names_normalize_one(json_object_get(tree, "proxy"), ROOT, r);
     top_level_check_values(tree, r);
     struct sites sites = sites_file_expand(tree, path, r);
-    if (tags_files)
+    if (!is_for_bundling)
         site_modules_add_tags(sites.file_tags, fields_member(tree, "modules"));
     const json_t *initial = json_object_get(json_object_get(tree, "proxy"), "init_resources");
     ret->sites = json_incref(sites.addresses);
-    ret->expansion = json_deep_copy(sites.document);
-    read_tree(tree, dir, r, ret);
-    reach_warnings_report(ret->lists, &sites, r);
+    if (!is_for_bundling) {
+        ret->expansion = json_deep_copy(sites.document);
+        read_tree(tree, dir, r, ret);
+        reach_warnings_report(ret->lists, &sites, r);
+    } else if (fields_member(tree, "modules") != NULL ||
+               fields_member(initial, "modules") != NULL) {
+        read_tree(tree, dir, r, ret);
+    }
     json_t *origins = sites_file_finish(&sites, r);
     ret->origins = json_object();
     origins_append(ret->origins, origins, initial);
@@ -250,13 +255,13 @@ static void add_translated_files(struct resource_file *f, const char *path)
     }
 }
 
-static enum err_code load_file(const char *path, bool tags_files, struct resource_file *ret,
+static enum err_code load_file(const char *path, bool is_for_bundling, struct resource_file *ret,
                                struct config_warnings *warnings, struct model_problems *problems,
                                struct err *e)
 {
     *ret = (struct resource_file){.variables = json_object()};
     struct report r = {.file = path, .is_applied = true, .variables = ret->variables};
-    const enum err_code rc = load(path, tags_files, &r, ret, e);
+    const enum err_code rc = load(path, is_for_bundling, &r, ret, e);
     if (rc != ERR_OK && r.problems.n == 0)
         model_problems_add(&r.problems, "", "%s", e->msg);
     ret->inputs = r.users_files != NULL ? r.users_files : json_array();
@@ -271,14 +276,14 @@ enum err_code resource_file_load(const char *path, struct resource_file *ret,
                                  struct config_warnings *warnings, struct model_problems *problems,
                                  struct err *e)
 {
-    return load_file(path, true, ret, warnings, problems, e);
+    return load_file(path, false, ret, warnings, problems, e);
 }
 
 enum err_code resource_file_load_untagged(const char *path, struct resource_file *ret,
                                           struct config_warnings *warnings,
                                           struct model_problems *problems, struct err *e)
 {
-    return load_file(path, false, ret, warnings, problems, e);
+    return load_file(path, true, ret, warnings, problems, e);
 }
 
 void resource_file_finish(struct resource_file *f)

@@ -33,7 +33,8 @@ enum err_code resource_file_load(const char *path, struct resource_file *ret,
                                  struct config_warnings *warnings, struct model_problems *problems,
                                  struct err *e) __attribute__((warn_unused_result));
 
-/* The same without the late tags of modules. Their entries are then those that the server reads. */
+/* The same without the late tags of modules. Their entries are then those that the server reads.
+ * It serves bundling only: there is no expansion, and a file without modules has no lists. */
 enum err_code resource_file_load_untagged(const char *path, struct resource_file *ret,
                                           struct config_warnings *warnings,
                                           struct model_problems *problems, struct err *e)
