@@ -1,6 +1,5 @@
 keep_dev_data: true # dgate dev keeps its data in .dgate/dev
 set: app # for apply: names the resources of this project
-exact: true # for apply --prune: a line that you delete is removed
 sites:
   http://*: # any host; a name such as app.example.com gets HTTPS
     name: app

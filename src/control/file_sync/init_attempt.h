@@ -51,7 +51,7 @@ struct init_attempt {
     struct model_strings strings; /* keys, hashes and paths that items and ops point to */
     struct change_writer writer;
     size_t deletes; /* items that delete set members missing from the file */
-    size_t pruned;  /* items for top-level entries that the file no longer has */
+    size_t pruned;  /* items for other entries that the file no longer has */
 
     /* Findings: */
     struct model_problems problems;

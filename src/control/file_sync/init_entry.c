@@ -422,6 +422,7 @@ void init_entry_add(struct init_attempt *a, enum model_kind kind, json_t *entry,
                       .fields = entry,
                       .late_tag = late_tag,
                       .files = init_files_of(a->files, entry)};
+    e.w.is_initial = !is_top_level && kind != MODEL_SECRET; /* it may be the only copy */
     e.hash = init_hash_of_entry(entry, e.files);
     set_settled_hash(a, kind, &e);
     buf_init(&init_key, STORE_KEY_MAX);

@@ -42,7 +42,7 @@ static bool is_in_own_set(const struct init_attempt *a, struct str key)
     return is_own;
 }
 
-/* Prunes a top-level entry that the file no longer has. */
+/* Prunes an entry that the file no longer has. */
 static const char *on_unlisted(void *user, struct str key, struct model_resource *replacement,
                                const char *path)
 {
@@ -136,9 +136,13 @@ void init_prune(struct init_attempt *a, size_t entries)
     if (init_attempt_has_top_level(a->config)) {
         init_sites_find_routes(&sites);
         init_sites_each_credential(&sites, on_unlisted_credential, a);
-        if (!a->only_records || a->is_current)
-            change_writer_prune(&a->writer, on_unlisted, a);
     }
+    a->writer.spares_owned =
+        !init_attempt_has_top_level(a->config) || (a->only_records && !a->is_current);
+    a->writer.prunes_initial =
+        !a->only_records && a->set.len == 0 && json_is_object(a->config->init_resources);
+    if (!a->writer.spares_owned || a->writer.prunes_initial)
+        change_writer_prune(&a->writer, on_unlisted, a);
     if (a->only_records)
         return;
     init_files_prune(&a->writer, a->watched);

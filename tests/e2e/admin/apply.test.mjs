@@ -66,10 +66,8 @@ test('an update shows the changed fields and the last author, but no secret', as
     await call('PATCH', 'route/shop/users', { tags: ['x'] });
     const plan = await ok('plan', { ...SHOP, routes: [{ ...SHOP.routes[0], methods: ['GET', 'POST'] }], secrets: [{ name: 'token', namespace: 'shop', data: 'other' }] });
     const [route, secret] = plan.json.data.changes;
-    assert.deepEqual(route.fields, [
-        { path: 'methods', before: ['GET'], after: ['GET', 'POST'] },
-        { path: 'tags', before: ['x'] }, // none is the default
-    ]);
+    assert.deepEqual(route.fields, [{ path: 'methods', before: ['GET'], after: ['GET', 'POST'] }]);
+    assert.deepEqual(plan.json.data.kept[0].fields, [{ path: 'tags', before: ['x'] }]); // none is the default
     assert.equal(route.last.source, 'admin');
     assert.equal(route.last.set, undefined); // outside the set
     assert.equal(secret.last.set, 'shop');
@@ -84,7 +82,7 @@ test('a reviewed plan is applied only if it is still current', async () => {
     const late = await post('apply', { ...body, plan });
     assert.equal(late.status, 412, late.text);
     assert.notEqual(late.json.data.plan, plan);
-    assert.deepEqual(late.json.data.changes[0].fields.map((f) => f.path), ['urls', 'retries']);
+    assert.deepEqual(late.json.data.changes[0].fields.map((f) => f.path), ['urls']);
     assert.equal((await call('GET', 'service/shop/users')).json.data.retries, 1);
     assert.deepEqual(counts(await ok('apply', { ...body, plan: late.json.data.plan })), [0, 1, 0, 0, 0]);
 });

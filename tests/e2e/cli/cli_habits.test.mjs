@@ -52,7 +52,9 @@ test('dgate-cli habits', async (t) => {
     await t.test('--exact removes module options, and keeps the data of secrets', async () => {
         const module = { name: 'opt', payloadRaw: 'export const requestModifier = () => {};' };
         const modules = [{ name: 'opt', options: { a: 1 } }];
-        await run('apply -f -', 0, { modules: [{ ...module, optionsSchema: { type: 'object' } }], routes: [route('o', { modules })], secrets: [{ name: 's', data: 'x' }] });
+        await gateway.put('module', { ...module, optionsSchema: { type: 'object' } });
+        await gateway.put('route', route('o', { modules }));
+        await gateway.put('secret', { name: 's', data: 'x' });
         const file = { modules: [module], routes: [route('o', { modules: ['opt'] })], secrets: [{ name: 's' }] };
         const { kept } = JSON.parse((await run('plan -f - -o json', 0, file)).stdout);
         assert.deepEqual(kept.map(({ fields }) => fields[0].path).sort(), ['moduleOptions', 'optionsSchema']);

@@ -105,7 +105,7 @@ test('a top-level resource is deleted with its entry, but data and what others u
     const file = { routes: [route('new', { paths: ['/page'], policies: { respond } })] };
     const log = await reload(gateway, file, { init_resources: { services: [service('moved')] } });
     assert.equal(await names(gateway, 'route'), 'new theirs');
-    assert.equal(await names(gateway, 'service'), 'adopted initial moved remade used');
+    assert.equal(await names(gateway, 'service'), 'adopted moved remade used');
     assert.equal(await names(gateway, 'collection'), 'notes');
     assert.equal(await names(gateway, 'namespace'), 'default stores');
     assert.equal((await read(gateway, 'namespace/default')).policies, undefined);
@@ -122,8 +122,31 @@ test('a top-level resource is deleted with its entry, but data and what others u
     await gateway.admin('DELETE', '/api/v1/route/theirs');
     await gateway.admin('DELETE', '/api/v1/route/new');
     await reload(gateway, { ...file, set: 'shop' });
-    assert.equal(await names(gateway, 'service'), 'adopted initial moved remade');
+    assert.equal(await names(gateway, 'service'), 'adopted remade');
     assert.equal(await names(gateway, 'route'), 'new');
+}));
+
+test('an entry that leaves init_resources is deleted, but data and what others use stay', () => withGateway({
+    workers: 1,
+    proxy: {
+        init_resources: {
+            routes: [route('hello'), route('edited')], services: [service('used')], secrets: [{ name: 's', data: 'x' }],
+            collections: [{ name: 'notes' }], documents: [{ id: '1', collection: 'notes', data: 'text' }],
+        },
+    },
+}, async (gateway) => {
+    await gateway.put('route', route('theirs', { service: 'used' }));
+    await patch(gateway, 'route/edited', { tags: ['mine'] });
+    await reload(gateway, {});
+    assert.equal(await names(gateway, 'route'), 'edited hello theirs');
+    const log = await reload(gateway, {}, { init_resources: { routes: [route('edited')] } });
+    assert.match(log, /deleted route default\/hello, which the file no longer has/);
+    assert.deepEqual(await Promise.all(['route', 'service', 'secret', 'collection'].map((kind) => names(gateway, kind))), ['edited theirs', 'used', 's', 'notes']);
+    assert.deepEqual((await read(gateway, 'route/edited')).tags, ['mine']);
+    await reload(gateway, {}, { init_resources: { routes: [route('hello')] } });
+    assert.equal(await names(gateway, 'route'), 'hello theirs');
+    await reload(gateway, {}, { init_resources: {} });
+    assert.equal(await names(gateway, 'route'), 'theirs');
 }));
 
 test('top-level resources beside proxy.init_set', () => withGateway({

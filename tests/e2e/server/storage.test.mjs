@@ -259,13 +259,13 @@ test('no process waits for a disk that is frozen', async () => {
 });
 
 test('what the configuration no longer has, and the data of DGate 1, are named', async () => {
-    const services = ['a', 'b'].map((name) => ({ name, urls: ['http://127.0.0.1:1'] }));
-    await withGateway({ workers: 1, proxy: { init_resources: { services } } }, async (gateway) => {
+    const secrets = ['a', 'b'].map((name) => ({ name, data: 'x' }));
+    await withGateway({ workers: 1, proxy: { init_resources: { secrets } } }, async (gateway) => {
         assert.doesNotMatch(gateway.log, /no longer has/);
         writeFileSync(join(gateway.dir, 'data/dgate.db'), '');
-        gateway.config.proxy.init_resources.services = services.slice(1);
+        gateway.config.proxy.init_resources.secrets = secrets.slice(1);
         writeFileSync(gateway.file, JSON.stringify(gateway.config));
-        const pattern = /proxy\.init_resources no longer has service default\/a: /;
+        const pattern = /proxy\.init_resources no longer has secret default\/a: /;
         const checked = dgate('-c', gateway.file, '--check');
         assert.equal(checked.status, 0, checked.stderr);
         assert.match(checked.stderr, pattern);
@@ -278,8 +278,8 @@ test('what the configuration no longer has, and the data of DGate 1, are named',
         delete gateway.exit;
         gateway.log = '';
         await gateway.start();
-        await gateway.logged(/no longer has service default\/a, service default\/b: /);
+        await gateway.logged(/no longer has secret default\/a, secret default\/b: /);
         await gateway.logged(/data\/dgate\.db holds DGate 1 data.*from-dgate-1-and-2\.md/);
-        assert.equal((await gateway.admin('GET', '/api/v1/service/a')).status, 200);
+        assert.equal((await gateway.admin('GET', '/api/v1/secret/a')).status, 200);
     });
 });

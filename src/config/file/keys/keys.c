@@ -331,8 +331,8 @@ const struct keys_key keys_all[] = {
      .doc = "resources to apply at startup and on reload"},
     KEY("proxy.init_set", WITH_RESOURCES, KEYS_STRING, proxy.init_set, .max = MODEL_NAME_MAX,
         .check = checks_name,
-        .doc = "set that owns init_resources; entries removed from the file are then "
-               "deleted; empty: they are kept"),
+        .doc = "set that owns init_resources; a removed entry then also deletes its document or "
+               "secret; empty: none"),
     {.path = "proxy.tls",
      .reload = KEYS_RESTART,
      .type = KEYS_MAP,

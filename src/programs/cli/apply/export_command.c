@@ -28,6 +28,18 @@ static const struct usage USAGE = {
     .option_count = ARRAY_LEN(OPTIONS),
 };
 
+static enum exit_status write_folder(const struct command_call *call, const json_t *all)
+{
+    json_auto_t *files = json_object();
+    const char *ns = call->target.ns;
+    const struct export_index index = {.folder = call->values[SPLIT],
+                                       .ns = str_eq(str_of(ns), STR("*")) ? NULL : ns,
+                                       .set = call->values[SET],
+                                       .files = files};
+    const enum exit_status status = export_folder_write(index.folder, all, &index);
+    return status == EXIT_STATUS_OK ? export_index_save(&index) : status;
+}
+
 static enum exit_status run(struct command_call *call)
 {
     const char *set = call->values[SET];
@@ -46,7 +58,7 @@ static enum exit_status run(struct command_call *call)
     buf_finish(&path);
     json_t *all = export_folder_humanize(response.json);
     if (status == EXIT_STATUS_OK && call->values[SPLIT] != NULL)
-        status = export_folder_write(call->values[SPLIT], all);
+        status = write_folder(call, all);
     else if (status == EXIT_STATUS_OK)
         status = export_text_print(all, call->globals->format != GLOBAL_OPTIONS_JSON);
     json_decref(all);

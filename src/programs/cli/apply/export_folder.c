@@ -63,13 +63,16 @@ static enum exit_status write_file(const char *path, struct str text, bool is_pr
     return fclose(f) == 0 && ok ? EXIT_STATUS_OK : fail(path);
 }
 
+static struct str namespace_of(const struct model_ref *ref)
+{
+    return ref->kind == MODEL_NAMESPACE ? ref->name : ref->ns.len > 0 ? ref->ns : STR("default");
+}
+
 /* Appends FOLDER/NAMESPACE, creates those folders, and appends /KIND.NAME. */
 static enum exit_status begin_path(struct buf *path, const char *folder,
                                    const struct model_ref *ref)
 {
-    const struct str ns = ref->kind == MODEL_NAMESPACE ? ref->name
-                          : ref->ns.len > 0            ? ref->ns
-                                                       : STR("default");
+    const struct str ns = namespace_of(ref);
     bool ok = buf_addf(path, "%s/", folder) && add_name(path, ns, true) && shorten(path, 0);
     if (ok && mkdir(folder, 0777) != 0 && errno != EEXIST)
         return fail(folder);
@@ -83,13 +86,16 @@ static enum exit_status begin_path(struct buf *path, const char *folder,
 }
 
 /* Moves the source of a module into a file of its own. */
-static enum exit_status write_source(const char *path, json_t *resource)
+static enum exit_status write_source(const char *path, json_t *resource, struct str ns,
+                                     const struct export_index *index)
 {
     const char *type = json_get_string(resource, "moduleType");
     const json_t *source = json_object_get(resource, "payloadRaw");
     const bool is_js = type != NULL && strcmp(type, "javascript") == 0;
     char *file = mem_printf("%s%s", path, is_js ? ".js" : ".ts");
     const enum exit_status status = write_file(file, json_text_str(source), false);
+    if (index != NULL)
+        export_index_add(index, file, ns, json_text_str(source));
     (void)json_object_del(resource, "payloadRaw");
     json_put(resource, "payloadFile", json_string(strrchr(file, '/') + 1));
     free(file);
@@ -97,7 +103,7 @@ static enum exit_status write_source(const char *path, json_t *resource)
 }
 
 static enum exit_status write_resource(const char *folder, enum model_kind kind, json_t *resource,
-                                       const json_t *set)
+                                       const json_t *set, const struct export_index *index)
 {
     char list[NAME_SIZE];
     struct buf path;
@@ -110,7 +116,7 @@ static enum exit_status write_resource(const char *folder, enum model_kind kind,
     const struct str source = json_text_member(resource, "payloadRaw");
     if (status == EXIT_STATUS_OK && source.len > 0 &&
         text_encoding_strip_bom(source).len == source.len)
-        status = write_source(buf_cstr(&path), resource);
+        status = write_source(buf_cstr(&path), resource, namespace_of(&ref), index);
     (void)snprintf(list, sizeof(list), "%ss", model_kind_name(kind));
     json_t *file = json_pack("{s:O*, s:[O]}", "set", set, list, resource);
     if (status == EXIT_STATUS_OK &&
@@ -119,6 +125,8 @@ static enum exit_status write_resource(const char *folder, enum model_kind kind,
     if (status == EXIT_STATUS_OK)
         status = write_file(buf_cstr(&path), buf_str(&text),
                             kind == MODEL_SECRET && json_object_get(resource, "data") != NULL);
+    if (status == EXIT_STATUS_OK && index != NULL)
+        export_index_add(index, buf_cstr(&path), namespace_of(&ref), buf_str(&text));
     json_decref(file);
     buf_finish(&path);
     buf_finish(&text);
@@ -144,7 +152,8 @@ json_t *export_folder_humanize(const json_t *all)
     return shown;
 }
 
-enum exit_status export_folder_write(const char *folder, const json_t *all)
+enum exit_status export_folder_write(const char *folder, const json_t *all,
+                                     const struct export_index *index)
 {
     enum exit_status status = EXIT_STATUS_OK;
     size_t files = 0;
@@ -153,7 +162,7 @@ enum exit_status export_folder_write(const char *folder, const json_t *all)
         (void)snprintf(name, sizeof(name), "%ss", model_kind_name(kind));
         json_each (resource, json_object_get(all, name)) {
             if (status == EXIT_STATUS_OK)
-                status = write_resource(folder, kind, resource, json_object_get(all, "set"));
+                status = write_resource(folder, kind, resource, json_object_get(all, "set"), index);
             files++;
         }
     }

@@ -1,6 +1,7 @@
 #include "programs/cli/apply/plan_run.h"
 
 #include "core/codec/json/json_access.h"
+#include "core/codec/url.h"
 #include "programs/cli/apply/apply_watch.h"
 #include "programs/cli/apply/plan_credentials.h"
 #include "programs/cli/apply/plan_effects.h"
@@ -14,6 +15,8 @@
 #include "programs/cli/client/print.h"
 #include "programs/cli/term/diag.h"
 #include "programs/cli/term/terminal.h"
+
+enum { PATH_MAX_BYTES = 8192 };
 
 static bool is_machine_readable(const struct global_options *g)
 {
@@ -58,6 +61,25 @@ static enum exit_status apply_plan(const struct plan_run *r, struct client *c, c
     apply_watch_destroy(watch);
     client_response_finish(&response);
     return status;
+}
+
+/* Sends a plan without changes, so that the server learns which values are the files'. The server
+ * matches them already, so a failure, as on a read-only server, does not fail the command. */
+static void record_plan(const struct plan_run *r, struct client *c, const char *ns,
+                        const json_t *plan)
+{
+    struct client_response response = {0};
+    struct buf path;
+    buf_init(&path, PATH_MAX_BYTES);
+    json_put_shared(r->body, "plan", json_object_get(plan, "plan"));
+    if (buf_addf(&path, "%s%s", r->path, ns != NULL ? "?namespace=" : "") &&
+        url_encode(&path, str_of(ns))) {
+        const struct client_request post = {
+            .method = "POST", .path = buf_cstr(&path), .body = r->body};
+        (void)!client_send(c, &post, &response);
+    }
+    client_response_finish(&response);
+    buf_finish(&path);
 }
 
 static enum exit_status request_plan(const struct plan_run *r, struct client *c, const char *ns,
@@ -115,6 +137,8 @@ static enum exit_status plan_and_apply(const struct plan_run *r, struct client *
         status = plan_effects_conclude(r->effects, !is_machine_readable(r->call->globals));
     if (r->dry_run)
         diag_note("dry run: nothing was changed");
+    if (!r->dry_run && is_done && json_get_int(plan, "unrecorded") > 0)
+        record_plan(r, c, ns, plan);
     if (!is_done)
         status = confirm(r, plan);
     if (!is_done && status == EXIT_STATUS_OK)

@@ -19,6 +19,7 @@
 #include "state/change/apply/change_deletions.h"
 #include "state/change/apply/change_members.h"
 #include "state/change/apply/change_omitted.h"
+#include "state/change/apply/change_reapply.h"
 #include "state/change/apply/change_restored.h"
 #include "state/change/apply/change_rollback.h"
 #include "state/change/apply/change_storage.h"
@@ -50,6 +51,7 @@ struct apply {
     uint64_t last_change;          /* likewise */
     struct change_writer writer;
     char writer_id[WRITER_ID_SIZE];
+    size_t unrecorded; /* in a dry run: the records that the apply would write */
     unsigned attempts;
     change_apply_fn done;
     void *user;
@@ -223,6 +225,24 @@ static void compare_written(struct apply *a, struct change_differences *d, struc
         change_writer_prune(w, on_unlisted, d);
 }
 
+/* Compares the lists of a set, or those without a set and a writer, with the store. */
+static void compare_applied(struct apply *a, struct change_differences *d, struct change_target *t)
+{
+    const struct change_reapply reapply = {&a->request, &a->writer, &a->problems};
+    change_writer_finish(&a->writer);
+    a->writer = change_reapply_writer(&a->request);
+    a->writer.read = d->read;
+    d->kept = json_array();
+    d->reapply = &reapply;
+    change_diff_compare(d, t);
+    if (a->request.prune)
+        change_diff_prune(d, t);
+    d->reapply = NULL;
+    a->unrecorded = a->request.dry_run ? a->writer.ops.n : 0;
+    if (a->request.dry_run)
+        change_writer_finish(&a->writer);
+}
+
 /* Compares the lists with the store. */
 static void compare_lists(struct apply *a, struct change_differences *d,
                           struct change_authz *access)
@@ -239,10 +259,7 @@ static void compare_lists(struct apply *a, struct change_differences *d,
     if (is_valid && a->request.writer.len > 0) {
         compare_written(a, d, &t);
     } else if (is_valid) {
-        d->kept = json_array();
-        change_diff_compare(d, &t);
-        if (a->request.prune)
-            change_diff_prune(d, &t);
+        compare_applied(a, d, &t);
     }
     if (is_valid)
         change_deletions_add(d, &t, complete, access, &a->problems);
@@ -315,6 +332,8 @@ static bool make_plan(struct apply *a, struct change_differences *d)
     a->last_change = change_log_last(d->read);
     buf_finish(&a->changes);
     a->plan = change_diff_describe(d, a->revision, &a->changes);
+    if (d->n == 0 && a->unrecorded > 0)
+        json_put_int(a->plan, "unrecorded", (json_int_t)a->unrecorded);
     return true;
 }
 
@@ -391,7 +410,6 @@ static void init_writer(struct apply *a)
                    hash_bytes(str_hash(a->request.author), a->request.writer));
     a->writer = (struct change_writer){
         .slot = STR("api"), .id = str_of(a->writer_id), .kept = json_object()};
-    a->lists.wants_stated = true;
 }
 
 void change_apply(struct change_sink *sink, struct store *store,

@@ -3,7 +3,7 @@
  *
  * Unchanged resources are not written. With a set, the resources join it, and members missing from
  * the lists can be pruned. A secret that is omitted or reads MODEL_REDACTED keeps its stored value,
- * and so does a document without data. */
+ * and so does a document without data. Other omitted values are merged (change_reapply.h). */
 #ifndef STATE_CHANGE_APPLY_CHANGE_APPLY_H
 #define STATE_CHANGE_APPLY_CHANGE_APPLY_H
 
@@ -68,7 +68,8 @@ struct change_apply_result {
      *
      * "kept" lists the resources with fields that only the store has, in the form of changes. It
      * is absent if there are none, and "moreKept" counts those that it has no space for.
-     * A rollback with changes also has "hasGuardGap". */
+     * A dry run without changes may have "unrecorded", the number of resources whose writer record
+     * the apply would update. A rollback with changes also has "hasGuardGap". */
     json_t *plan;
 };
 

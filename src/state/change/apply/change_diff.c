@@ -134,32 +134,49 @@ static void share_empty_policies(struct change_differences *d, struct model_reso
     *slot = json_incref(d->no_policies);
 }
 
-/* Fills in the fields that wanted omits, and lists those that come from the store. */
+/* Fills in the fields that wanted omits, and lists those that come from the store. alone is as from
+ * change_reapply_merge(). */
 static void complete(struct change_differences *d, struct model_resource *wanted,
-                     struct model_resource *stored, uint64_t revision)
+                     struct model_resource *alone, struct model_resource *stored, uint64_t revision)
 {
-    json_t *fields = NULL;
+    json_auto_t *fields = NULL;
     if (d->is_exact)
         change_omitted_reset(wanted);
-    else if (d->kept != NULL)
+    else if (d->kept != NULL && alone == NULL)
         fields = change_omitted_inherit_listed(wanted, stored);
     else
         change_omitted_inherit(wanted, stored);
-    if (fields != NULL && json_array_size(d->kept) < KEPT_MAX) {
+    hidden_fields_inherit(wanted, stored);
+    if (alone != NULL) {
+        hidden_fields_inherit(alone, stored);
+        fields = model_diff(wanted, alone);
+    }
+    if (json_array_size(fields) > 0 && json_array_size(d->kept) < KEPT_MAX) {
         const struct model_ref ref = model_ref_of(wanted);
         json_t *description = describe_as(d, "keep", &ref, revision);
         json_put_shared(description, "fields", fields);
         json_push(d->kept, description);
-    } else if (fields != NULL) {
+    } else if (json_array_size(fields) > 0) {
         d->more_kept++;
     }
-    json_decref(fields);
+}
+
+static void complete_item(struct change_differences *d, struct change_target_item *item,
+                          struct model_resource *stored, uint64_t revision)
+{
+    struct model_resource *alone = NULL;
+    if (d->reapply != NULL && stored != NULL && !d->is_exact)
+        alone = change_reapply_merge(d->reapply, item, stored);
+    else if (d->reapply != NULL)
+        change_reapply_record(d->reapply, item);
+    complete(d, item->resource, alone, stored, revision);
+    model_destroy(alone);
 }
 
 /* Returns true if the resource differs, and then takes ownership of it. With wanted_set NULL, it
- * stays in its set. */
+ * stays in its set. item is NULL, or the item that holds wanted. */
 static bool compare(struct change_differences *d, struct str key, struct model_resource *wanted,
-                    const char *path, const struct str *wanted_set)
+                    const char *path, const struct str *wanted_set, struct change_target_item *item)
 {
     uint64_t revision = 0;
     uint64_t joined = 0;
@@ -168,8 +185,12 @@ static bool compare(struct change_differences *d, struct str key, struct model_r
         return false;
     struct model_resource *stored = read_stored(d, wanted->kind, key, &revision);
     char *set = change_set_of(d->read, key, &joined);
-    complete(d, wanted, stored, revision);
-    hidden_fields_inherit(wanted, stored);
+    if (item != NULL) {
+        complete_item(d, item, stored, revision);
+        wanted = item->resource;
+    } else {
+        complete(d, wanted, NULL, stored, revision);
+    }
     share_empty_policies(d, wanted);
     const bool same = is_same(wanted, stored);
     const bool joins = wanted_set != NULL && !str_eq(str_of(set), *wanted_set);
@@ -205,7 +226,7 @@ void change_diff_compare(struct change_differences *d, struct change_target *t)
         struct change_target_item *item = t->v[i];
         const struct str set = d->is_whole ? str_of(item->set) : d->set;
         if (compare(d, change_target_key(item), item->resource, item->path,
-                    d->is_whole || set.len > 0 ? &set : NULL))
+                    d->is_whole || set.len > 0 ? &set : NULL, item))
             item->resource = NULL;
         else
             d->unchanged++;
@@ -234,14 +255,14 @@ void change_diff_add(struct change_differences *d, struct str key, struct model_
 {
     if (wanted == NULL)
         add_delete(d, key, path);
-    else if (!compare(d, key, wanted, path, d->set.len > 0 ? &d->set : NULL))
+    else if (!compare(d, key, wanted, path, d->set.len > 0 ? &d->set : NULL, NULL))
         model_destroy(wanted);
 }
 
 void change_diff_add_member(struct change_differences *d, struct str key,
                             struct model_resource *wanted, const char *path, struct str set)
 {
-    if (!compare(d, key, wanted, path, &set))
+    if (!compare(d, key, wanted, path, &set, NULL))
         model_destroy(wanted);
 }
 
@@ -270,13 +291,38 @@ static bool has_resource_in(const struct change_target *t, struct str ns)
     return false;
 }
 
+/* Compares the namespace "default" as an entry without fields. Even an exact apply has no say in
+ * what others added to a resource that it does not list. */
+static void reset_default_namespace(struct change_differences *d, struct str key)
+{
+    const struct model_ref ref = {.kind = MODEL_NAMESPACE, .name = STR("default")};
+    if (d->reapply == NULL || !change_reapply_has_written(d->reapply, &ref, key))
+        return;
+    struct model_problems none = {0};
+    json_auto_t *entry = json_pack("{s:s}", "name", "default");
+    struct change_target_item item = {
+        .resource = model_decode(MODEL_NAMESPACE, entry, MODEL_FROM_CONFIG, NULL, "", &none),
+        .path = (char[]){""},
+        .key = mem_dup(key.p, key.len),
+        .key_len = key.len};
+    const bool is_exact = d->is_exact;
+    d->is_exact = false;
+    if (item.resource != NULL && !compare(d, key, item.resource, item.path, &d->set, &item))
+        model_destroy(item.resource);
+    d->is_exact = is_exact;
+    free(item.key);
+    model_problems_finish(&none);
+}
+
 /* Files may use the namespace "default" without declaring it. */
 static bool on_set_member(void *user, struct str key)
 {
     const struct prune *p = user;
-    if (str_eq(key, STR("namespace\0\0default")) && has_resource_in(p->target, STR("default")))
-        return true;
-    return on_member(user, key);
+    if (!str_eq(key, STR("namespace\0\0default")) || !has_resource_in(p->target, STR("default")))
+        return on_member(user, key);
+    if (hmap_get(&p->target->keys, key) == NULL)
+        reset_default_namespace(p->differences, key);
+    return true;
 }
 
 void change_diff_prune(struct change_differences *d, struct change_target *t)

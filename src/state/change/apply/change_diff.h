@@ -2,6 +2,7 @@
 #ifndef STATE_CHANGE_APPLY_CHANGE_DIFF_H
 #define STATE_CHANGE_APPLY_CHANGE_DIFF_H
 
+#include "state/change/apply/change_reapply.h"
 #include "state/change/apply/change_target.h"
 #include "state/change/apply/change_visibility.h"
 
@@ -30,6 +31,7 @@ struct change_differences {
     bool is_exact;              /* omitted fields get their defaults */
     json_t *kept;               /* the plan's "kept"; NULL: it is not wanted */
     size_t more_kept;
+    const struct change_reapply *reapply; /* for the items of a target; may be NULL */
     size_t counts[CHANGE_DIFF_ACTIONS];
     size_t unchanged;
     json_t *no_policies; /* an empty object that the resources without policies share */
@@ -53,7 +55,8 @@ void change_diff_add(struct change_differences *d, struct str key, struct model_
 void change_diff_add_member(struct change_differences *d, struct str key,
                             struct model_resource *wanted, const char *path, struct str set);
 
-/* Adds a deletion for each member of the set that is not in t. */
+/* Adds a deletion for each member of the set that is not in t. While t has resources in the
+ * namespace "default", that one only loses what the set wrote. */
 void change_diff_prune(struct change_differences *d, struct change_target *t);
 
 /* Adds a deletion for every resource that is not in t. */

@@ -208,7 +208,7 @@ static void read_entry(struct reader *d, enum model_kind kind, json_t *given, co
     }
     if (r != NULL)
         add(d, r, path, inherited ? hidden : NULL);
-    if (r != NULL && d->lists->wants_stated)
+    if (r != NULL)
         d->target->v[d->target->n - 1]->stated = change_merge_stated(kind, given);
     if (r != NULL && is_key)
         restore_certificate(d, d->target->v[d->target->n - 1], hidden, cert);

@@ -15,7 +15,7 @@ struct change_target_item {
     char *path;                      /* "routes[0]" */
     char *key;                       /* store key */
     size_t key_len;
-    change_merge_mask stated; /* with lists.wants_stated: see change_merge_stated() */
+    change_merge_mask stated; /* not in a restore: see change_merge_stated() */
     char *set;                /* restore only: its set; NULL: none */
 };
 
@@ -30,7 +30,6 @@ struct change_target_lists {
     json_t *json;    /* borrowed */
     struct buf text; /* one line per entry */
     bool is_packed;
-    bool wants_stated;
     struct hidden_values hidden; /* the resources get marks for these */
 };
 

@@ -1,5 +1,5 @@
 /* A record is {"fields": see change_merge_fields(), "leftovers": likewise, "owned": true, "id": text,
- * "hash": text, "dataFile": true}; only the first member is always present. */
+ * "initial": true, "hash": text, "dataFile": true}; only the first member is always present. */
 #include "state/change/apply/change_writer.h"
 
 #include <stdio.h>
@@ -257,6 +257,8 @@ static json_t *make_record(const struct change_writer *w, const struct change_wr
     json_t *record = json_pack("{s:o}", "fields", change_merge_fields(r, e->stated));
     if (e->is_owned)
         json_put_bool(record, "owned", true);
+    if (e->is_initial)
+        json_put_bool(record, "initial", true);
     if (e->has_data_file)
         json_put_bool(record, "dataFile", true);
     if (w->id.len > 0)
@@ -264,6 +266,18 @@ static json_t *make_record(const struct change_writer *w, const struct change_wr
     if (e->hash != NULL && !has_secret(r))
         json_put(record, "hash", json_string(e->hash));
     return record;
+}
+
+json_t *change_writer_fields(const struct change_writer *w, struct str key)
+{
+    json_auto_t *record = read_own_record(w, key);
+    return json_incref(json_object_get(record, "fields"));
+}
+
+void change_writer_set_fields(struct change_writer *w, struct str key, json_t *fields)
+{
+    json_auto_t *record = json_pack("{s:O, s:o}", "fields", fields, "id", json_text_string(w->id));
+    write_record(w, key, record);
 }
 
 void change_writer_keep(struct change_writer *w, struct str key)
@@ -320,7 +334,8 @@ struct change_writer_state change_writer_inspect(const struct change_writer *w,
     const json_t *last = json_object_get(record, "fields");
     struct model_resource *stored =
         json_equal(fields, last) ? NULL : change_writer_stored(w, r->kind, e->key);
-    state.is_recorded = !e->has_data_file || json_object_get(record, "dataFile") != NULL;
+    state.is_recorded = (!e->has_data_file || json_object_get(record, "dataFile") != NULL) &&
+                        (!e->is_initial || json_get_bool(record, "initial"));
     /* A joining node records its entries without writing them. */
     state.has_same_hash = w->nodes == NULL && e->hash != NULL &&
                           str_eq(json_text_member(record, "hash"), str_of(e->hash));
@@ -523,7 +538,10 @@ static enum change_exposure_fate fate_of(void *user, struct str key)
     const struct change_writer *w = user;
     if (json_object_getn(w->listed, key.p, key.len) != NULL)
         return CHANGE_EXPOSURE_LISTED;
-    return change_writer_owns(w, key) ? CHANGE_EXPOSURE_PRUNED : CHANGE_EXPOSURE_FOREIGN;
+    json_auto_t *own = w->prunes_initial ? read_own_record(w, key) : NULL;
+    const bool is_pruned =
+        json_get_bool(own, "initial") || (!w->spares_owned && change_writer_owns(w, key));
+    return is_pruned ? CHANGE_EXPOSURE_PRUNED : CHANGE_EXPOSURE_FOREIGN;
 }
 
 /* Returns true for a domain with a client CA. Writes a reason if it must stay. */
@@ -584,7 +602,8 @@ static bool on_record(void *user, struct str name, struct str value)
         json_object_getn(w->listed, key.p, key.len) != NULL || !model_key_parse(key, &ref))
         return true;
     json_t *record = parse_record(w, value);
-    const bool is_owned = json_get_bool(record, "owned");
+    const bool is_owned = (!w->spares_owned && json_get_bool(record, "owned")) ||
+                          (w->prunes_initial && is_own && json_get_bool(record, "initial"));
     if (is_owned && store_get(w->read, STORE_RESOURCES, key, &stored)) {
         p->previous = key;
         prune_one(p, key, &ref);

@@ -1,4 +1,4 @@
-/* Writers: the server's file and "dev". The store records what each wrote, so that its next write
+/* Writers: the server's file, "dev" and apply. The store records what each wrote, so that its next write
  * removes what the file now omits, and nothing else (docs/internals/design/configuration.md). A
  * record is deleted with its resource (state/commit/writer_records.h). Documents have no
  * records. */
@@ -17,8 +17,10 @@ struct change_writer {
     /* NULL, or the writer takes over the records of other cluster nodes. By node: true if it keeps
  * its records, false if they do not count. Any other node has departed, and loses them. */
     const json_t *nodes;
-    json_t *adopted; /* the keys of resources that it owns without a record; a set; may be NULL */
-    json_t *removed; /* gets the fields that a key loses, with commas; borrowed; may be NULL */
+    json_t *adopted;   /* the keys of resources that it owns without a record; a set; may be NULL */
+    bool spares_owned; /* pruning skips the entries with is_owned */
+    bool prunes_initial; /* it includes the writer's own entries with is_initial */
+    json_t *removed;     /* gets the fields that a key loses, with commas; borrowed; may be NULL */
 
     struct {
         VEC_OF(struct engine_op);
@@ -38,6 +40,7 @@ struct change_writer_entry {
     const char *path;                 /* for problems */
     /* The resource goes when the entry does, and a write keeps all that others added. */
     bool is_owned;
+    bool is_initial;    /* of proxy.init_resources: the resource goes when the entry does */
     bool has_data_file; /* a secret whose file the server watches */
     const char *hash;   /* of the entry's text; NULL: not recorded */
     json_t *surplus; /* stored values that count as the writer's, like a record's fields; or NULL */
@@ -78,6 +81,12 @@ void change_writer_find_leftovers(struct change_writer *w, const struct change_w
 /* Records an entry whose resource is not written. */
 void change_writer_record(struct change_writer *w, const struct change_writer_entry *e);
 
+/* Read and replace the fields (change_merge_fields()) of a record that has nothing else. The result
+ * is a new reference, or NULL if there is no record. */
+json_t *change_writer_fields(const struct change_writer *w, struct str key)
+    __attribute__((warn_unused_result));
+void change_writer_set_fields(struct change_writer *w, struct str key, json_t *fields);
+
 /* Keeps a resource from being pruned, without a look at its record. */
 void change_writer_keep(struct change_writer *w, struct str key);
 
@@ -94,7 +103,7 @@ void change_writer_merge(struct change_writer *w, const struct change_writer_ent
 typedef const char *(*change_writer_prune_fn)(void *user, struct str key,
                                               struct model_resource *replacement, const char *path);
 
-/* Calls fn for each owned resource without an entry in this attempt. A namespace with module
+/* Calls fn for each owned or initial resource without an entry in this attempt. A namespace with module
  * storage stays, as does a domain whose client CA guards a route of others. The default namespace
  * only loses the fields that the file wrote. */
 void change_writer_prune(struct change_writer *w, change_writer_prune_fn fn, void *user);

@@ -64,7 +64,7 @@ static struct model_resource *decode_at(void *it)
 
 /* --- removed fields --- */
 
-static bool is_guard_field(const struct model_resource *r, struct str name)
+bool removed_guards_is_guard(const struct model_resource *r, struct str name)
 {
     if (!str_starts(name, STR("policies."))) {
         const struct fields_field *f = fields_find(r->kind, name, MODEL_FROM_STORE);
@@ -85,7 +85,7 @@ static void check_fields(struct job *j, const struct model_resource *r, const ch
 {
     struct str name;
     while (str_next_item(&names, &name)) {
-        if (!is_guard_field(r, name))
+        if (!removed_guards_is_guard(r, name))
             continue;
         log_warn("state", "removing %.*s from %s may weaken a guard", STR_ARG(name), label);
         j->warnings++;

@@ -5,7 +5,11 @@
 
 #include <jansson.h>
 
+#include "config/model/model.h"
 #include "state/store/store.h"
+
+/* Returns true if removing a value of r, such as "hosts" or "policies.auth", may weaken a guard. */
+bool removed_guards_is_guard(const struct model_resource *r, struct str name);
 
 /* Returns a new object with the stored texts of the resources that can have guards, by key. */
 json_t *removed_guards_snapshot(struct store *store) __attribute__((warn_unused_result));

@@ -194,28 +194,25 @@ static void test_new_and_changed_entries(void **state)
     assert_stored(MODEL_SERVICE, "t", "http://t");
     start("{'services':[{'name':'s','urls':['http://b']},{'name':'t','urls':['http://t']}]}", 3);
     assert_stored(MODEL_SERVICE, "s", "http://b");
-    /* Reverting an entry is a change like any other; unlisted resources stay. */
-    start("{'services':[{'name':'s','urls':['http://a']}]}", 4);
+    /* Reverting an entry is a change like any other. */
+    start("{'services':[{'name':'s','urls':['http://a']},{'name':'t','urls':['http://t']}]}", 4);
     assert_stored(MODEL_SERVICE, "s", "http://a");
     assert_stored(MODEL_SERVICE, "t", "http://t");
 }
 
-/* Removed entries stay, with a warning that omits deleted and still listed resources. */
+/* Removed documents stay, and all entries without a list, with a warning that omits deleted and still listed resources. */
 static void test_removed_entries_are_reported(void **state)
 {
     (void)state;
     struct applied a;
-    struct state_result deleted;
     start("{'services':[{'name':'s','urls':['http://a']},{'name':'t','urls':['http://a']}],"
           "'collections':[{'name':'c'}],'documents':[{'id':'d','collection':'c','data':1}]}",
           1);
     start_with(&a, "{'services':[{'name':'s','urls':['http://a']}],'collections':[{'name':'c'}]}",
                false);
     assert_int_equal(a.code, ERR_OK);
-    assert_non_null(strstr(a.log, "no longer has document default/c/d, service default/t:"));
-    assert_stored(MODEL_SERVICE, "t", "http://a");
-    state_submit_delete(&fixture, &deleted, MODEL_SERVICE, "t");
-    until(deleted.calls == 1);
+    assert_non_null(strstr(a.log, "no longer has document default/c/d:"));
+    assert_non_null(strstr(a.log, "deleted service default/t"));
     start_with(&a, "null", false); /* no list at all */
     assert_non_null(strstr(
         a.log, "no longer has collection default/c, document default/c/d, service default/s:"));

@@ -189,7 +189,7 @@ static enum exit_status write_output(const struct global_options *g, const struc
     if (r->folder != NULL)
         warn_if_not_empty(r->folder);
     const enum exit_status status = r->folder != NULL
-                                        ? export_folder_write(r->folder, all)
+                                        ? export_folder_write(r->folder, all, NULL)
                                         : export_text_print(all, g->format != GLOBAL_OPTIONS_JSON);
     (void)fflush(stdout);
     print_report(report);
