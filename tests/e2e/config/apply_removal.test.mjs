@@ -78,7 +78,7 @@ test('a pruned entry of the namespace default loses its fields', async () => {
 const LINES = {
     route: {
         'methods': [['GET'], ['GET', 'POST']], 'hosts': [['a.example'], ['b.example']], 'when': [{ headers: { 'X-A': '1' } }],
-        'rateWindows': [['5/1m'], ['9/1h']], 'redirectHttps': [true, false], 'stripPath': [true], 'preserveHost': [true, false],
+        'rateWindows': [['5/1m'], ['9/1h']], 'redirectHttps': [true, false], 'totalTimeout': ['5s'], 'preserveHost': [true, false],
         'modules': [['m'], [{ name: 'm', options: { a: 1 } }], [{ name: 'm', options: { a: 2 } }]],
         'policies.auth': [false], 'policies.compress': [{}, false], 'policies.cors': [{ origins: ['https://a.example'] }, { origins: ['https://b.example'] }],
     },

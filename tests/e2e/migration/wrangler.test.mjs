@@ -93,10 +93,10 @@ test('each key of the schema of Wrangler is supported, harmless or reported', as
         writeFiles(dir, { 'wrangler.json': JSON.stringify({ name: 'shop', main: 'index.js', ...values, ...more }) });
         return dgate(dir, ['check']);
     };
-    const { status, stderr } = await check(HARMLESS, WARNED);
+    const { status, stdout, stderr } = await check(HARMLESS, WARNED);
     assert.equal(status, 0, stderr);
-    assert.deepEqual(stderr.match(/(?<=warn.*wrangler\.json: )\w+/g)?.sort(), Object.keys(WARNED).sort(), stderr);
-    assert.doesNotMatch(stderr, /unknown key/);
+    assert.deepEqual((stdout + stderr).match(/(?<=warn.*wrangler\.json: )\w+/g)?.sort(), Object.keys(WARNED).sort(), stdout + stderr);
+    assert.doesNotMatch(stdout + stderr, /unknown key/);
     // An error has a limited length.
     for (let i = 0; i < rejected.length; i += 6) {
         const { stderr: errors } = await check(rejected.slice(i, i + 6));
