@@ -7,6 +7,7 @@ import { host, type Side } from "./host";
 import { postField } from "./outbox";
 import { exposed } from "./web/interface";
 import { iterateEntries, pairIterators } from "./web/pair_iterator";
+import { workersMode } from "./workers_hook";
 
 function fieldText(value: unknown): string {
     return value === null || value === undefined ? "" : String(value);
