@@ -131,6 +131,15 @@ test('dgate-runtime check finds the same, also in a package', () => {
     assert.deepEqual(places.sort(), ['node_modules/dependency/index.js:2', 'throws.ts:3'], stdout);
 });
 
+test('an apply takes only the results of its own plan', async () => {
+    const send = (path, payloadRaw) => gateway.admin('POST', `/api/v1/${path}`, { modules: [{ name: 'planned', payloadRaw }], routes: [routeOf('planned')] });
+    assert.equal((await send('plan', HANDLER)).status, 200);
+    assert.equal((await send('apply', THROWS)).status, 400);
+    assert.equal((await send('apply', HANDLER)).status, 200);
+    assert.equal((await gateway.proxy('/planned')).text, 'works');
+    for (const path of ['plan', 'apply']) assert.equal((await send(path, THROWS)).status, 400);
+});
+
 test('modules of one apply with equal sources each get the result, and their own state', async () => {
     const apply = (modules, routes = []) => gateway.admin('POST', '/api/v1/apply', { modules, routes });
     const names = ['twin-a', 'twin-b'];

@@ -78,6 +78,7 @@ struct change_sink {
     struct change_locks *locks;
     struct change_reader *reader;
     struct store_shares *shares;
+    struct planned_modules planned;
     struct ilist changes;
     struct fair_pool pending; /* the admitted changes, by owner */
     struct fair_pool memory;  /* the same, weighted by the stored resources that they replace */
@@ -697,6 +698,7 @@ void change_destroy(struct change_sink *s)
     change_locks_destroy(s->locks);
     store_shares_destroy(s->shares);
     validation_cache_destroy(s->facts);
+    planned_modules_clear(&s->planned);
     change_claims_destroy(s->claims);
     route_index_destroy(s->routes);
     fair_pool_finish(&s->pending);
@@ -729,6 +731,7 @@ void change_on_applied(struct change_sink *s, const struct engine_applied *appli
 void change_update_options(struct change_sink *s, const struct change_options *options)
 {
     s->options = *options;
+    planned_modules_clear(&s->planned); /* they passed other limits */
 }
 
 void change_report_overlaps(struct change_sink *s)
@@ -816,6 +819,8 @@ void change_submit(struct change_sink *s, const struct change_request *request, 
                                          .options = &s->options,
                                          .parts = &c->parts,
                                          .is_restore = c->is_restore,
+                                         .is_dry_run = c->dry_run,
+                                         .planned = &s->planned,
                                          .result = &c->result,
                                          .done = on_compiled,
                                          .user = c};

@@ -54,13 +54,40 @@ static void keep_function_off(const struct change_part *e, const json_t *old, js
         (void)json_object_del(fresh, "mayUseFunction");
 }
 
+/* The compiled form of a stored module depends on its earlier one. */
+static void keep_for_apply(struct change_compile *c, const struct change_part *e)
+{
+    if (!c->is_dry_run || e->resource->was_stored)
+        return;
+    if (!c->has_planned)
+        planned_modules_clear(c->planned);
+    c->has_planned = true;
+    planned_modules_add(c->planned, e->resource);
+}
+
+/* Gives a module the compiled form from its plan. Returns false if there is none. */
+static bool take_planned(struct change_compile *c, const struct change_part *e)
+{
+    if (c->is_dry_run || !change_part_is(e, CHANGE_PUT, MODEL_MODULE) || e->resource->was_stored)
+        return false;
+    json_t *compiled = planned_modules_take(c->planned, e->resource);
+    if (compiled == NULL)
+        return false;
+    json_decref(e->resource->module.compiled);
+    e->resource->module.compiled = compiled;
+    change_twins_add(&c->twins, &e->resource->module);
+    return true;
+}
+
 static void on_tried(void *user, const json_t *problems, const struct err *error)
 {
     struct change_compile *c = user;
     struct change_part *e = &c->parts->v[c->at - 1];
     change_trial_record(e, problems, error);
-    if (e->load_problem == NULL) /* a problem may name its module */
+    if (e->load_problem == NULL) { /* a problem may name its module */
         change_twins_add(&c->twins, &e->resource->module);
+        keep_for_apply(c, e);
+    }
     change_compile_run(c);
 }
 
@@ -231,7 +258,7 @@ void change_compile_run(struct change_compile *c)
         check_sizes(c);
     for (; c->at < c->parts->n && c->result->error.code == ERR_OK; c->at++) {
         const struct change_part *e = &c->parts->v[c->at];
-        if (copy_twin(c, e))
+        if (copy_twin(c, e) || take_planned(c, e))
             continue;
         if (read_source(c, e)) {
             c->host->compile(c->host->user, &e->resource->module, buf_str(&c->source), on_compiled,
