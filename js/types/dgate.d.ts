@@ -4,6 +4,12 @@
 /// <reference path="./web.d.ts" />
 /// <reference path="./imports.d.ts" />
 
+/** The secrets that the configuration declares. dgate dev and dgate check add them in dgate-env.d.ts. */
+interface DGateDeclaredEnv {}
+
+/** The type of env: any name, unless the configuration declares secrets. */
+type DGateEnv = keyof DGateDeclaredEnv extends never ? Record<string, string> : DGateDeclaredEnv;
+
 /** Data to send or hash. Strings are encoded as UTF-8. */
 type DGateBytes = string | ArrayBuffer | ArrayBufferView;
 
@@ -1019,14 +1025,14 @@ declare module "dgate" {
      * A Workers-style default export. Env holds the allowed environment variables and the
      * namespace's secrets.
      */
-    export interface Program<Env = Record<string, string>, Props = any> {
+    export interface Program<Env = DGateEnv, Props = any> {
         fetch(request: Request, env: Env, ctx: ExecutionContext<Props>): Response | PromiseLike<Response>;
         /** Runs once after each request. Its ctx is that of handlers. */
         requestFinished?(ctx: Context<Props>, outcome: Outcome): unknown;
         scheduled?: ScheduledHandler<Env>;
     }
     /** The third argument of middleware. */
-    export interface MiddlewareContext<Env = Record<string, string>, Props = any> extends ExecutionContext<Props> {
+    export interface MiddlewareContext<Env = DGateEnv, Props = any> extends ExecutionContext<Props> {
         /** The allowed environment variables and the namespace's secrets. */
         readonly env: Env;
         /** Returns a decoded parameter of the route's path, or "". */
@@ -1042,7 +1048,7 @@ declare module "dgate" {
      */
     export type Next = (request?: Request | URL | string) => Promise<Response>;
     /** Makes middleware, which must be the module's default export. */
-    export function middleware<Env = Record<string, string>, Props = any>(
+    export function middleware<Env = DGateEnv, Props = any>(
         handler: (request: Request, next: Next, ctx: MiddlewareContext<Env, Props>) => Response | PromiseLike<Response>,
     ): object;
     /** The first argument of scheduled(). */
@@ -1058,7 +1064,7 @@ declare module "dgate" {
     /** The third argument of scheduled(). The run lasts until all its promises have settled. */
     export type ScheduledContext = Pick<ExecutionContext, "waitUntil" | "props">;
     /** The scheduled() of a module with schedules: a named export, or a member of the default export. */
-    export type ScheduledHandler<Env = Record<string, string>> = (
+    export type ScheduledHandler<Env = DGateEnv> = (
         controller: ScheduledController,
         env: Env,
         ctx: ScheduledContext,

@@ -1,6 +1,7 @@
 // Type checking, as an extension of the compiler (js/compiler/main.ts), asked by src/runtime/commands/check_command.c:
 //   {"check":"file","path","source"} -> {"imports":[name, ...]}
 //   {"check":"link","from","name","to"}: an import of that name in from means the file to
+//   {"check":"env","source"}: the project's declaration of env
 //   {"check":"types"} -> {"diagnostics":[{"path","line","column","code","text"}, ...]} of all files
 // With "resolves": true, imports without a link are resolved as tsc does. The response is then {"needs":[path, ...]} until
 // further requests have brought those "files" (src/runtime/type_files.h).
@@ -12,6 +13,7 @@ import { Disk, type DiskFile } from "./disk";
 type Question =
     | { check: "file"; path: string; source: string }
     | { check: "link"; from: string; name: string; to: string }
+    | { check: "env"; source: string }
     | { check: "types"; resolves: boolean; files?: Record<string, DiskFile | null> };
 
 interface Diagnostic {
@@ -50,9 +52,12 @@ const sources = new Map<string, string>();
 const links = new Map<string, string>(); // "from\0name" -> file
 const parsed = new Map<string, typescript.SourceFile>();
 
+const ENV = `${OURS}env.d.ts`;
+let envTypes: string | undefined;
 let disk: Disk | undefined; // if imports without a link are resolved
 
 function textOf(path: string): string | undefined {
+    if (path === ENV) return envTypes;
     return path.startsWith(OURS) ? texts[path.slice(OURS.length)] : (sources.get(path) ?? disk?.read(path));
 }
 
@@ -100,7 +105,7 @@ function place(d: typescript.Diagnostic): Diagnostic {
 }
 
 function check(paths: string[]): Diagnostic[] {
-    const rootNames = [...paths, ...TYPES.map((name) => OURS + name)];
+    const rootNames = [...paths, ...TYPES.map((name) => OURS + name), ...(envTypes === undefined ? [] : [ENV])];
     const program = ts.createProgram({ rootNames, options, host });
     if (disk !== undefined && disk.needs.size > 0) return [];
     const found = [...program.getOptionsDiagnostics(), ...program.getGlobalDiagnostics()];
@@ -128,6 +133,10 @@ function answer(q: Question): object {
     }
     if (q.check === "link") {
         links.set(`${q.from}\0${q.name}`, q.to);
+        return {};
+    }
+    if (q.check === "env") {
+        envTypes = q.source;
         return {};
     }
     if (q.resolves) (disk ??= new Disk()).add(q.files ?? {});

@@ -28,6 +28,10 @@ function librariesOf(entry: Listed, all: Listed[]): string[] {
 function secretsOf(all: Listed[]): Table[] {
     const secrets = new Map<string, Table>();
     for (const { namespace, project } of all) {
+        for (const name of project.declaredSecrets) {
+            const key = JSON.stringify([namespace ?? "default", name]);
+            if (!secrets.has(key)) secrets.set(key, { name, namespace });
+        }
         for (const [name, data] of project.secrets) {
             const key = JSON.stringify([namespace ?? "default", name]);
             if ((secrets.get(key)?.data ?? data) !== data) throw new ProjectError(project.file, `the secret ${name} has another value in a Worker of the same namespace, which shares its secrets`);

@@ -82,6 +82,12 @@ export class Project {
         this.#bindAll();
     }
 
+    // The required secrets that have no local value.
+    get declaredSecrets(): string[] {
+        const required = new Set(this.settings.section("secrets").allow("required").texts("required"));
+        return [...required].filter((name) => !this.secrets.has(name) && !this.bindings.has(name));
+    }
+
     warn(text: string): void {
         this.context.warn(this.file, text);
     }

@@ -10,10 +10,10 @@ const words = (text: string): string[] => text.trim().split(/\s+/);
 
 const INHERITED = words(`name main compatibility_date compatibility_flags route routes triggers assets rules alias tsconfig
     jsx_factory jsx_fragment build limits find_additional_modules`);
-const PER_ENVIRONMENT = words("vars define kv_namespaces services hyperdrive ratelimits");
+const PER_ENVIRONMENT = words("vars define kv_namespaces services hyperdrive ratelimits secrets");
 // They concern Cloudflare's account and dashboard, or Wrangler's own output.
 const IGNORED = words(`$schema account_id zone_id workers_dev preview_urls observability placement logpush upload_source_maps dev minify
-    keep_vars keep_names no_bundle node_compat send_metrics usage_model type compliance_region migrations secrets base_dir
+    keep_vars keep_names no_bundle node_compat send_metrics usage_model type compliance_region migrations base_dir
     preserve_file_names first_party_worker previews configPath userConfigPath topLevelName definedEnvironments targetEnvironment
     legacy_env python_modules`);
 

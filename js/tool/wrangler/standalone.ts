@@ -27,7 +27,7 @@ export function standalone(project: Project, { command, host, namespace: given }
     const route = { modules: [...targets, name], ...(staticPolicy && { policies: { static: staticPolicy } }) };
     const resources = {
         modules: [{ ...project.module(), namespace }],
-        secrets: [...project.secrets].map(([secret, data]) => ({ name: secret, data })),
+        secrets: [...[...project.secrets].map(([secret, data]) => ({ name: secret, data })), ...project.declaredSecrets.map((secret) => ({ name: secret, namespace }))],
         ...(addresses.size > 0 ? { sites: sitesOf(project, addresses, route, namespace) } : { routes: [{ name, paths: [ALL_PATHS], methods: ["*"], ...route }] }),
     };
     if (command === "apply") return { ...resources, set: `wrangler.${namespace}.${name}`, namespaces: given === undefined ? [{ name }] : [] };

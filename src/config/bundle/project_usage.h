@@ -15,4 +15,7 @@ enum {
 };
 extern const struct usage project_usage_test;
 
+/* The type of env that the CLI writes into a project, and that the type checker reads. */
+#define PROJECT_USAGE_ENV_TYPES "types/dgate-env.d.ts"
+
 #endif

@@ -4,6 +4,7 @@
 
 #include "config/file/keys/keys.h"
 #include "config/file/reader.h"
+#include "config/model/declared_secrets.h"
 #include "config/model/model.h"
 #include "config/model/operations/hidden_values.h"
 #include "core/base/mem.h"
@@ -79,6 +80,7 @@ void config_destroy(struct config *c)
     json_decref(c->certificate_files);
     json_decref(c->static_scopes);
     json_decref(c->hidden_values);
+    json_decref(c->declared_secrets);
     json_decref(c->origins);
     json_decref(c->local_ca);
     free(c->storage_dir_as_written);
@@ -182,6 +184,7 @@ enum err_code config_from_json(const json_t *json, struct config **ret, struct e
     c->certificate_files = json_incref(json_object_get(json, "certificate_files"));
     c->top_level = read_top_level(json_object_get(json, "top_level"));
     c->static_scopes = json_incref(json_object_get(json, "static_scopes"));
+    c->declared_secrets = declared_secrets_of(json_object_get(c->init_resources, "secrets"));
     c->hidden_values = json_incref(json_object_get(json, HIDDEN_VALUES_KEY));
     c->origins = json_incref(json_object_get(json, "origins"));
     c->local_ca = json_incref(json_object_get(json, "local_ca"));

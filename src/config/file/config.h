@@ -413,8 +413,9 @@ struct config {
     /* The entries that name certificate files: [{"list": "domains", "index": 0, "files": {"cert":
      * PATH, ...}}, ...]. May be NULL. */
     json_t *certificate_files;
-    json_t *hidden_values; /* hidden_fields_values_in() of the resources; may be NULL */
-    json_t *origins;       /* of expanded sites (sites_file.h); may be NULL */
+    json_t *declared_secrets; /* declared_secrets_of() the resources; may be NULL */
+    json_t *hidden_values;    /* hidden_fields_values_in() of the resources; may be NULL */
+    json_t *origins;          /* of expanded sites (sites_file.h); may be NULL */
     json_t *local_ca;      /* {"cert", "key", "file" of cert, "private": the same}; may be NULL */
     json_t *static_scopes; /* see static_dirs.h; may be NULL */
 };

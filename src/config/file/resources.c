@@ -6,6 +6,8 @@
 #include "config/file/file_text.h"
 #include "config/file/keys/key_names.h"
 #include "config/file/keys/text_checks.h"
+#include "config/file/load/env_file.h"
+#include "config/model/declared_secrets.h"
 #include "config/model/fields/fields.h"
 #include "config/model/fields/scalar.h"
 #include "config/model/operations/hidden_fields.h"
@@ -196,6 +198,18 @@ static void inline_files(struct loader *d, enum model_kind kind, json_t *entry, 
         json_put_string(entry, "data", " ");
 }
 
+/* Gives a declared secret its local value, if it has one. Returns a new copy for validation. */
+static json_t *complete_secret(struct loader *d, json_t *entry)
+{
+    const char *value = env_file_secret(d->r, declared_secrets_ref(entry).name.p);
+    if (value != NULL)
+        json_put_str(entry, "data", str_of(value));
+    json_t *copy = json_copy(entry);
+    if (value == NULL)
+        json_put_string(copy, "data", " ");
+    return copy;
+}
+
 /* Returns the entry in the form that struct config holds. */
 static json_t *load_entry(struct loader *d, enum model_kind kind, json_t *given, const char *path)
 {
@@ -210,9 +224,12 @@ static json_t *load_entry(struct loader *d, enum model_kind kind, json_t *given,
         }
         return entry;
     }
+    json_auto_t *complete = kind == MODEL_SECRET && declared_secrets_is_entry(entry)
+                                ? complete_secret(d, entry)
+                                : json_incref(entry);
     struct model_problems problems = {0};
     struct model_resource *resource =
-        model_decode(kind, entry, MODEL_FROM_CONFIG, d->default_ns, path, &problems);
+        model_decode(kind, complete, MODEL_FROM_CONFIG, d->default_ns, path, &problems);
     report_resource(d->r, &problems);
     if (resource != NULL)
         check_duplicate(d, resource, path);

@@ -23,6 +23,7 @@ struct init_attempt {
     bool only_records;
     bool is_unchanged; /* this node has started with the same file before */
     bool is_pristine;
+    enum init_resources_lack lack;
     init_resources_done done;
     void *user;
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/model/declared_secrets.h"
 #include "config/model/fields/fields.h"
 #include "config/model/operations/aliases.h"
 #include "config/model/operations/hidden_fields.h"
@@ -412,9 +413,53 @@ static void set_settled_hash(const struct init_attempt *a, enum model_kind kind,
     json_decref(marks);
 }
 
+/* Its length suits every HMAC algorithm, and it is base64. */
+#define PLACEHOLDER                                                                                \
+    "dgatePlaceholderAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
+
+static void put_placeholder(struct init_attempt *a, json_t *entry, const char *path)
+{
+    json_auto_t *fields = json_copy(entry);
+    json_put_string(fields, "data", PLACEHOLDER);
+    const struct change_item item = {
+        .command = CHANGE_PUT,
+        .resource =
+            model_decode(MODEL_SECRET, fields, MODEL_FROM_CONFIG, "default", path, &a->problems),
+        .path = init_attempt_copy(a, str_of(path)).p};
+    if (item.resource != NULL)
+        vec_push(&a->items, item);
+}
+
+/* The file does not write a declared secret. It lists it, so that a value of an earlier file stays. */
+static void add_declared(struct init_attempt *a, json_t *entry, const char *path)
+{
+    const struct model_ref ref = declared_secrets_ref(entry);
+    struct buf init_key;
+    buf_init(&init_key, STORE_KEY_MAX);
+    if (buf_add(&init_key, INIT_HASH_PREFIX) && model_key(&init_key, &ref)) {
+        init_missing_add(&a->file, buf_str(&init_key));
+        change_writer_keep(&a->writer, str_skip(buf_str(&init_key), INIT_HASH_PREFIX.len));
+    }
+    buf_finish(&init_key);
+    if (a->is_audit || a->check != NULL || stored_resource_exists(a->read, &ref))
+        return;
+    char *advice = declared_secrets_advice(&ref);
+    if (a->lack == INIT_RESOURCES_INVENT)
+        put_placeholder(a, entry, path);
+    else if (a->lack == INIT_RESOURCES_REJECT && !a->only_records)
+        model_problems_add(&a->problems, path, "%s", advice);
+    else
+        log_warn("state", "routes with modules respond 503 in namespace %s: %s", ref.ns.p, advice);
+    free(advice);
+}
+
 void init_entry_add(struct init_attempt *a, enum model_kind kind, json_t *entry, const char *path,
                     bool is_top_level, const char *late_tag)
 {
+    if (kind == MODEL_SECRET && declared_secrets_is_entry(entry)) {
+        add_declared(a, entry, path);
+        return;
+    }
     const char *default_ns = a->config->disable_default_namespace ? NULL : "default";
     struct model_resource *r = NULL;
     struct buf init_key;

@@ -130,6 +130,7 @@ static void run(struct init_run *s, bool only_records, init_resources_done done)
                                                    .file_hash = &s->file,
                                                    .settled = s->node.settled,
                                                    .nodes = s->node.nodes,
+                                                   .lack = s->node.lack,
                                                    .only_records = only_records};
     init_resources_run(&request, done, s);
 }
@@ -142,6 +143,7 @@ void init_node_apply(const struct init_node *node, init_resources_done done, voi
         const struct init_resources_request request = {.sink = node->sink,
                                                        .store = node->store,
                                                        .config = node->config,
+                                                       .lack = node->lack,
                                                        .settled = node->settled};
         init_resources_run(&request, done, user);
         return;

@@ -15,12 +15,13 @@ struct init_node {
     struct store *store;
     struct engine *engine;
     const struct config *config;
-    const char *node_id;          /* NULL: the server is standalone */
-    bool bootstraps;              /* this node may be bootstrapping the cluster */
-    const bool *is_stopping;      /* when true, the engine may be gone */
-    const struct launch *launch;  /* for the closed ports; NULL: none are recorded */
-    const json_t *nodes;          /* as in struct init_resources_request */
-    struct init_settled *settled; /* likewise */
+    const char *node_id;           /* NULL: the server is standalone */
+    bool bootstraps;               /* this node may be bootstrapping the cluster */
+    const bool *is_stopping;       /* when true, the engine may be gone */
+    const struct launch *launch;   /* for the closed ports; NULL: none are recorded */
+    const json_t *nodes;           /* as in struct init_resources_request */
+    enum init_resources_lack lack; /* likewise */
+    struct init_settled *settled;  /* likewise */
 };
 
 /* Returns true if another node, present or not, last had a file with other resources. */

@@ -216,6 +216,7 @@ static void retry(struct init_attempt *a, bool keeps_members)
                                   .keeps_members = keeps_members,
                                   .only_records = a->only_records,
                                   .is_unchanged = a->is_unchanged,
+                                  .lack = a->lack,
                                   .writer.nodes = a->writer.nodes,
                                   .check = a->check,
                                   .writer.removed = a->writer.removed,
@@ -311,6 +312,7 @@ static void submit(struct init_attempt *a)
         .meta_ops = a->ops.v,
         .meta_op_count = a->ops.n,
         .set = a->set,
+        .declared_secrets = a->config->declared_secrets,
     };
     change_submit(a->sink, &request, a->items.n > 0 ? on_changed : on_recorded, a);
 }
@@ -371,6 +373,7 @@ void init_resources_run(const struct init_resources_request *request, init_resou
                                .writer.removed =
                                    request->check != NULL ? request->check->removed : NULL,
                                .is_pristine = request->is_pristine,
+                               .lack = request->lack,
                                .node = request->node,
                                .last_settled = request->settled,
                                .file_hash = request->file_hash,

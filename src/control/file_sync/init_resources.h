@@ -22,6 +22,13 @@ struct init_resources_check {
     bool has_broken_module;
 };
 
+/* What happens if the store lacks a secret that the file declares. */
+enum init_resources_lack {
+    INIT_RESOURCES_WAIT, /* the file is applied without it */
+    INIT_RESOURCES_REJECT,
+    INIT_RESOURCES_INVENT, /* a placeholder is stored: only in an offline gateway */
+};
+
 struct init_resources_request {
     struct change_sink *sink;
     struct store *store;
@@ -40,6 +47,7 @@ struct init_resources_request {
     /* Only one file has written the store, and none will follow this one. So an unchanged entry has
      * no drift, and needs no new record. */
     bool is_pristine;
+    enum init_resources_lack lack;
 };
 
 /* Creates the "default" namespace on the first start (unless disabled) and applies the entries as

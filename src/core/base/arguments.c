@@ -41,13 +41,23 @@ static const struct usage_option *option_at(const struct arguments *a, size_t i)
     return i < own ? &a->usage->options[i] : &a->common->options[i - own];
 }
 
+/* Returns true for a common option that the command has itself. */
+static bool is_shadowed(const struct arguments *a, size_t i)
+{
+    for (size_t own = 0; i >= a->usage->option_count && own < a->usage->option_count; own++) {
+        if (strcmp(a->usage->options[own].name, option_at(a, i)->name) == 0)
+            return true;
+    }
+    return false;
+}
+
 static int reject_unknown(const struct arguments *a, const char *text, int len)
 {
     struct buf allowed;
     bool ok = true;
     buf_init(&allowed, ALLOWED_MAX);
     for (size_t i = 0; ok && i < a->usage->option_count + common_count(a); i++)
-        if (option_at(a, i)->help != NULL)
+        if (option_at(a, i)->help != NULL && !is_shadowed(a, i))
             ok = buf_addf(&allowed, "%s%s", allowed.len > 0 ? ", " : "", option_at(a, i)->name);
     (void)arguments_usage_error(a, "unknown option %.*s (allowed: %s)", len, text,
                                 buf_cstr(&allowed));

@@ -109,6 +109,8 @@ struct proxy_options {
      * read_session() if key is empty. The key of a secret without a name stands for all secrets of
      * its namespace. It gets store_user. NULL: results never change. */
     uint64_t (*revision)(void *user, struct str key);
+    /* As config.declared_secrets, in a copy that the proxy changes (module_secrets.c); or NULL. */
+    struct json_t *declared_secrets;
     /* Calls the control process. op is a MESSAGES_CALL_* of process/messages.h, and args is copied.
      * done runs exactly once. NULL: there is no control process. */
     void (*call_control)(void *user, uint64_t op, struct str args, script_state_done done,

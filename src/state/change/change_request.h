@@ -45,6 +45,9 @@ struct change_request {
     /* The author's roles (config/model/roles.h), for the rules on hosts; a reference is taken.
      * NULL: a global admin. The submitter checks that the author may write the items. */
     json_t *roles;
+    /* The secrets that items may name although they do not exist (config/model/declared_secrets.h); a
+     * reference is taken. May be NULL. */
+    json_t *declared_secrets;
     /* Extra META writes that belong to the change (init hashes); copied. */
     const struct engine_op *meta_ops;
     size_t meta_op_count;

@@ -37,9 +37,9 @@ test('dev, check and test take missing variables from .env, and run does not', a
     const env = { SET: 'shell' };
     const checked = await dgate(dir, ['check', '--strict'], { env });
     assert.equal(checked.status, 0, checked.stderr);
-    assert.deepEqual(checked.stderr.match(/\w+(?= comes from \.env, which dgate run)/g).sort(), ['A', 'B', 'HOST']);
+    assert.deepEqual(/note: (.*) come from \.env, which dgate run/.exec(checked.stderr)[1].split(', ').sort(), ['A', 'B', 'HOST']);
     assert.match((await dgate(dir, ['test'], { env })).stdout, /^ok 1 /m);
-    for (const command of ['run', 'expand']) assert.match((await dgate(dir, [command], { env })).stderr, /variable A is not set/);
+    assert.match((await dgate(dir, ['run'], { env })).stderr, /variable A is not set/);
 
     const dev = await startDev(t, dir, FREE_PORTS, env);
     assert.equal((await dev.get('/')).text, 'one\n#|$A\ntwo|shell|default');

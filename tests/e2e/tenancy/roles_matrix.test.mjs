@@ -70,7 +70,7 @@ const EXPECTED = {
     'GET /api/v1/history': { needs: 'viewer', query: IN_TEAM },
     'GET /api/v1/logs': { needs: 'viewer', query: IN_TEAM },
     'GET /api/v1/events': { needs: 'viewer', query: IN_TEAM, streams: true },
-    'GET /api/v1/stats': { needs: 'globalViewer' },
+    'GET /api/v1/stats': { needs: 'viewer', query: IN_TEAM },
     'GET /api/v1/stats/{kind}': { needs: 'globalViewer' },
     'GET /api/v1/stats/{kind}/{namespace}/{name}': { needs: 'globalViewer' },
     'GET /api/v1/service-health': { needs: 'account' },

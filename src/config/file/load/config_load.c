@@ -24,6 +24,7 @@
 #include "config/file/reload/reloadable.h"
 #include "config/file/report.h"
 #include "config/file/resources.h"
+#include "config/model/declared_secrets.h"
 #include "config/model/fields/fields.h"
 #include "config/model/operations/hidden_fields.h"
 #include "core/base/file.h"
@@ -73,6 +74,7 @@ static void load_resources(struct config *c, json_t *top_level, struct report *r
         .default_ns = c->disable_default_namespace ? NULL : "default",
     };
     c->init_resources = resources_load(&in, r);
+    c->declared_secrets = declared_secrets_of(json_object_get(c->init_resources, "secrets"));
     c->hidden_values = hidden_fields_values_in(c->init_resources, r->variables);
     json_t *given = resources_join(&in);
     c->certificate_files = resources_certificate_files(given, dir);

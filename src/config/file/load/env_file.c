@@ -1,5 +1,6 @@
 #include "config/file/load/env_file.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
@@ -8,7 +9,9 @@
 #include "core/codec/json/json_access.h"
 #include "core/codec/text/dotenv.h"
 
-#define SWITCH "DGATE_READS_ENV_FILE"
+#define SWITCH         "DGATE_READS_ENV_FILE"
+#define SECRETS_SWITCH "DGATE_READS_ENV_SECRETS"
+#define NAMED_PATH     "DGATE_NAMED_ENV_FILE"
 
 enum { TEXT_MAX = 1024 * 1024 };
 
@@ -20,8 +23,28 @@ void env_file_enable(void)
     (void)setenv(SWITCH, "1", 1);
 }
 
+void env_file_enable_secrets(void)
+{
+    env_file_enable();
+    (void)setenv(SECRETS_SWITCH, "1", 1);
+}
+
+void env_file_select(const char *path)
+{
+    env_file_enable();
+    (void)setenv(NAMED_PATH, path, 1);
+}
+
+bool env_file_is_named(void)
+{
+    return getenv(NAMED_PATH) != NULL;
+}
+
 bool env_file_path(const char *config, char out[PATH_MAX])
 {
+    const char *named = getenv(NAMED_PATH);
+    if (named != NULL)
+        return snprintf(out, PATH_MAX, "%s", named) < PATH_MAX;
     char *dir = file_directory(config);
     const bool fits = file_join(out, dir, ".env");
     free(dir);
@@ -35,22 +58,31 @@ void env_file_reset(void)
     variables = used = NULL;
 }
 
-/* A folder of that name is a virtual environment of Python. */
+json_t *env_file_read(const char *path, struct err *e)
+{
+    struct buf text;
+    buf_init(&text, TEXT_MAX);
+    json_t *all =
+        file_text_read_utf8(path, &text, e) == ERR_OK ? dotenv_parse(buf_str(&text)) : NULL;
+    buf_finish(&text);
+    return all;
+}
+
+/* A folder named .env is a virtual environment of Python. */
 static void load(struct report *r)
 {
     char path[PATH_MAX];
     struct stat st;
     struct err e = {0};
-    struct buf text;
-    buf_init(&text, TEXT_MAX);
-    if (env_file_path(r->file, path) && stat(path, &st) == 0 && S_ISREG(st.st_mode) &&
-        file_text_read_utf8(path, &text, &e) != ERR_OK) {
-        report_problem(r, "", "cannot read %s: %s", path, e.msg);
-        buf_clear(&text);
+    if (env_file_path(r->file, path) &&
+        (env_file_is_named() || (stat(path, &st) == 0 && S_ISREG(st.st_mode)))) {
+        variables = env_file_read(path, &e);
+        if (variables == NULL)
+            report_problem(r, "", "cannot read %s: %s", path, e.msg);
     }
-    variables = dotenv_parse(buf_str(&text));
+    if (variables == NULL)
+        variables = json_object();
     used = json_object();
-    buf_finish(&text);
 }
 
 const char *env_file_lookup(struct report *r, const char *name)
@@ -61,6 +93,12 @@ const char *env_file_lookup(struct report *r, const char *name)
     if (value != NULL)
         json_put_shared(used, name, value);
     return json_string_value(value);
+}
+
+const char *env_file_secret(struct report *r, const char *name)
+{
+    const char *value = getenv(SECRETS_SWITCH) != NULL ? env_file_lookup(r, name) : NULL;
+    return value != NULL && *value != '\0' ? value : NULL;
 }
 
 json_t *env_file_used(void)

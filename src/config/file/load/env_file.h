@@ -1,5 +1,6 @@
 /* Environment file: the .env beside a configuration file. Local commands take from it the variables
- * whose absence would be an error. */
+ * whose absence would be an error. The file of a named environment replaces it in all commands, and
+ * overrides defaults too. */
 #ifndef CONFIG_FILE_LOAD_ENV_FILE_H
 #define CONFIG_FILE_LOAD_ENV_FILE_H
 
@@ -8,6 +9,19 @@
 
 /* Lets this process and its children read such files. */
 void env_file_enable(void);
+
+/* Likewise, and also takes the values of declared secrets from them. */
+void env_file_enable_secrets(void);
+
+/* Makes this process and its children read the file of a named environment. path is absolute. */
+void env_file_select(const char *path);
+bool env_file_is_named(void);
+
+/* Returns a new object with the variables of a file, or NULL. */
+json_t *env_file_read(const char *path, struct err *e) __attribute__((warn_unused_result));
+
+/* Returns the value of a declared secret like env_file_lookup(), or NULL. */
+const char *env_file_secret(struct report *r, const char *name);
 
 /* Writes the path for a configuration file. Returns false if it is too long. */
 bool env_file_path(const char *config, char out[PATH_MAX]) __attribute__((warn_unused_result));

@@ -43,7 +43,7 @@ static const char *lookup(void *user, const char *name, bool is_required)
 {
     struct report *r = user;
     const char *value = used_variables_read(name);
-    if (value == NULL && is_required)
+    if (value == NULL && (is_required || env_file_is_named()))
         value = env_file_lookup(r, name);
     if (value != NULL && r->variables != NULL)
         json_put_str(r->variables, name, str_of(value));

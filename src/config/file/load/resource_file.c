@@ -224,6 +224,7 @@ static enum err_code load(const char *path, bool is_for_bundling, struct report 
     if (!is_for_bundling)
         site_modules_add_tags(sites.file_tags, fields_member(tree, "modules"));
     const json_t *initial = json_object_get(json_object_get(tree, "proxy"), "init_resources");
+    ret->module_env = json_incref(fields_member(json_object_get(tree, "proxy"), "module_env"));
     ret->sites = json_incref(sites.addresses);
     if (!is_for_bundling) {
         ret->expansion = json_deep_copy(sites.document);
@@ -293,6 +294,7 @@ void resource_file_finish(struct resource_file *f)
     json_decref(f->expansion);
     json_decref(f->origins);
     json_decref(f->sites);
+    json_decref(f->module_env);
     json_decref(f->sources);
     json_decref(f->folders);
     json_decref(f->inputs);

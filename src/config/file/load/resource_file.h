@@ -22,6 +22,7 @@ struct resource_file {
     json_t *expansion; /* the document of struct sites; NULL: the file has no sites */
     json_t *origins;   /* of the entries of lists that sites expand into (config/file/origins.h) */
 
+    json_t *module_env;  /* proxy.module_env as written, or NULL */
     json_t *inputs;      /* the paths of the other files and folders that it depends on */
     json_t *translation; /* as in struct report */
 };

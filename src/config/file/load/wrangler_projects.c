@@ -125,7 +125,7 @@ static bool is_same_resource(const json_t *a, const json_t *b)
            strcmp(namespace_of(a), namespace_of(b)) == 0;
 }
 
-/* Each replaces the file's secret of the same name. */
+/* Each replaces the file's secret of the same name, unless it is only declared. */
 static void add_secrets(json_t *tree, const json_t *secrets)
 {
     for (size_t i = 0; i < json_array_size(secrets); i++) {
@@ -134,6 +134,10 @@ static void add_secrets(json_t *tree, const json_t *secrets)
         size_t at = 0;
         while (at < json_array_size(list) && !is_same_resource(json_array_get(list, at), secret))
             at++;
+        if (at < json_array_size(list) && json_object_get(secret, "data") == NULL) {
+            json_decref(secret);
+            continue;
+        }
         (void)json_array_remove(list, at);
         (void)json_array_insert_new(list, at, secret);
     }

@@ -219,7 +219,8 @@ static json_t *folders_of(const struct config *c)
 
 bool reloadable_equal_for_workers(const struct config *a, const struct config *b)
 {
-    return reloadable_equal_for_control(a, b) && take_equal(folders_of(a), folders_of(b));
+    return reloadable_equal_for_control(a, b) && take_equal(folders_of(a), folders_of(b)) &&
+           same_object(a->declared_secrets, b->declared_secrets);
 }
 
 static void swap_member(struct config *a, struct config *b, size_t offset, size_t size)
@@ -242,6 +243,7 @@ void reloadable_swap_sites(struct config *a, struct config *b)
     /* The loader derives these from the resources. */
     SWAP(a, b, top_level);
     SWAP(a, b, certificate_files);
+    SWAP(a, b, declared_secrets);
     SWAP(a, b, hidden_values);
     SWAP(a, b, origins);
     SWAP(a, b, static_scopes);

@@ -28,7 +28,8 @@ bool reloadable_equal(const struct config *a, const struct config *b);
  * running control process can then apply b. */
 bool reloadable_equal_for_control(const struct config *a, const struct config *b);
 
-/* The same, and they have the same folders. Workers get the rest from the control process. */
+/* The same, and they have the same folders and declared secrets. Workers get the rest from the
+ * control process. */
 bool reloadable_equal_for_workers(const struct config *a, const struct config *b);
 
 /* Exchanges all that reloadable_equal_for_control() ignores. */

@@ -446,11 +446,14 @@ static const struct endpoint *find_action(struct admin_request *rq, struct str p
 static const struct endpoint *find_stats(struct admin_request *rq, struct str path)
 {
     static const struct endpoint stats = {.get = admin_stats_get};
+    static const struct endpoint scoped = {.get = admin_stats_get, .by_namespace = true};
     const struct str prefix = STR("/api/v1/stats");
     if (!str_starts(path, prefix))
         return NULL;
     const struct str rest = str_skip(path, prefix.len);
-    return rest.len == 0 || (str_starts(rest, STR("/")) && split_parts(rq, rest)) ? &stats : NULL;
+    if (rest.len > 0 && !(str_starts(rest, STR("/")) && split_parts(rq, rest)))
+        return NULL;
+    return admin_stats_is_scoped(rq) ? &scoped : &stats;
 }
 
 /* /api/v1/cluster/members and /api/v1/cluster/members/NAME. */

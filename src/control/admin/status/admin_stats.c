@@ -247,7 +247,9 @@ static bool get_page(struct admin_request *rq, struct admin_request_page *page)
 static void reply_all(struct admin_request *rq, const struct named_series *s,
                       struct store_read *read, const struct admin_request_page *page)
 {
-    json_t *data = json_pack("{s:o}", kinds[NODE_SERIES_SERVER].name, server_row(rq, s));
+    const bool sees_server = roles_everywhere(rq->roles) >= ROLES_VIEWER;
+    json_t *data =
+        json_pack("{s:o*}", kinds[NODE_SERIES_SERVER].name, sees_server ? server_row(rq, s) : NULL);
     for (enum node_series_kind k = NODE_SERIES_NAMESPACE; k < NODE_SERIES_KIND_COUNT; k++) {
         size_t count = 0;
         json_t *list = list_kind(rq, s, read, k, page, &count);
@@ -288,6 +290,14 @@ static enum node_series_kind kind_of(const struct admin_request *rq)
            !str_eq(rq->parts[0], str_of(kinds[k].plural)))
         k++;
     return k;
+}
+
+bool admin_stats_is_scoped(const struct admin_request *rq)
+{
+    if (rq->part_count != 1)
+        return rq->part_count == 0;
+    const enum node_series_kind kind = kind_of(rq);
+    return kind == NODE_SERIES_ROUTE || kind == NODE_SERIES_SERVICE || kind == NODE_SERIES_MODULE;
 }
 
 static void reply(struct admin_request *rq, const struct named_series *s)

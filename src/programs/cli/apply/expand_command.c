@@ -1,9 +1,11 @@
 /* The "expand" command: prints what the sites of a file stand for. */
+#include "config/file/load/env_file.h"
 #include "config/file/load/resource_file.h"
 #include "config/model/operations/aliases.h"
 #include "core/base/container.h"
 #include "core/codec/json/json_access.h"
 #include "programs/cli/client/command.h"
+#include "programs/cli/client/environment.h"
 #include "programs/cli/client/file_operand.h"
 #include "programs/cli/client/print.h"
 #include "programs/cli/term/diag.h"
@@ -43,7 +45,8 @@ static enum exit_status print_expansion(const struct global_options *g, const ch
     struct config_warnings warnings = {0};
     struct model_problems problems = {0};
     struct err e = {0};
-    const bool ok = resource_file_load(path, &f, &warnings, &problems, &e) == ERR_OK;
+    const bool is_loaded = resource_file_load(path, &f, &warnings, &problems, &e) == ERR_OK;
+    const bool ok = environment_check() && is_loaded;
     for (size_t i = 0; i < warnings.n; i++)
         diag_note("warning: %s", warnings.v[i].text);
     for (size_t i = 0; i < problems.n; i++) {
@@ -75,7 +78,10 @@ static enum exit_status run(struct command_call *call)
     const enum exit_status status = file_operand_take(&call->arguments, &path);
     if (status != EXIT_STATUS_OK)
         return status;
-    return print_expansion(call->globals, path != NULL ? path : FILE_OPERAND_DEFAULT);
+    path = path != NULL ? path : FILE_OPERAND_DEFAULT;
+    env_file_enable();
+    environment_select(path);
+    return print_expansion(call->globals, path);
 }
 
 const struct command expand_command = {

@@ -19,6 +19,7 @@
 #include "core/base/file.h"
 #include "core/codec/json/json_access.h"
 #include "programs/cli/apply/plan_credentials.h"
+#include "programs/cli/client/environment.h"
 #include "programs/cli/resource/module_bundle.h"
 #include "programs/cli/term/diag.h"
 
@@ -111,6 +112,7 @@ static json_t *load(const char *path, json_t *variables)
 
 static bool load_into(int fd, const char *path)
 {
+    environment_prefer(path);
     json_t *variables = json_object();
     json_t *result =
         json_pack("{s:o, s:o}", "config", load(path, variables), "variables", variables);

@@ -1,4 +1,5 @@
 /* "dgate plan": apply --dry-run under the name that Terraform gives it. */
+#include "config/file/load/env_file.h"
 #include "core/base/container.h"
 #include "programs/cli/apply/offline_config.h"
 #include "programs/cli/apply/plan_effects.h"
@@ -61,14 +62,19 @@ static enum exit_status compare_files(struct command_call *call, struct plan_eff
     const char *file = command_operand(call, 0, call->values[PLAN_INPUT_FILE]);
     size_t inputs = call->arguments.operands.n;
     for (size_t i = 0; i < PLAN_INPUT_OPTION_COUNT; i++)
-        inputs += call->counts[i];
+        inputs += i != PLAN_INPUT_WRANGLER ? call->counts[i] : 0; /* that is --env */
     if (inputs != (file != NULL ? 1 : 0))
         return diag_usage("--from compares two files: use one --file, and no option of apply");
     if (file == NULL) {
         file_operand_note_misnamed();
         file = FILE_OPERAND_DEFAULT;
     }
-    if (!offline_config_load_both(call->values[FROM], file, effects->input))
+    if (command_has(call, PLAN_INPUT_WRANGLER))
+        environment_set(call->values[PLAN_INPUT_WRANGLER]);
+    env_file_enable();
+    environment_select(file);
+    const bool is_loaded = offline_config_load_both(call->values[FROM], file, effects->input);
+    if (!environment_check() || !is_loaded)
         return EXIT_STATUS_USAGE;
     return plan_effects_of_reload(effects, call->globals);
 }

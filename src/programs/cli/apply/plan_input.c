@@ -172,9 +172,12 @@ static void add_operands(struct paths *paths, const struct arguments *a)
 static enum exit_status read_paths(struct plan_input *in, const struct paths *paths)
 {
     const char *project = paths->n == 0 ? wrangler_file_find() : NULL;
+    environment_select(paths->n > 0 ? paths->v[0] : project);
     enum exit_status status = project != NULL ? read_path(in, project) : EXIT_STATUS_OK;
     for (size_t i = 0; i < paths->n && status == EXIT_STATUS_OK; i++)
         status = read_path(in, paths->v[i]);
+    if (!environment_check())
+        return EXIT_STATUS_USAGE;
     return status != EXIT_STATUS_OK || wrangler_tool_check_used() ? status : EXIT_STATUS_USAGE;
 }
 

@@ -18,6 +18,8 @@ enum { PATH_SIZE = 96, HISTORIES_MAX = 100, LISTED_MAX = 10 };
 
 #define SERVER MODEL_KIND_COUNT
 
+enum { QUERY_MAX = 4096 };
+
 /* A new module adds CPU time on purpose, and a new guard rejections. */
 static const struct verdict_limits LIMITS = {
     .max_errors = 5,
@@ -56,7 +58,8 @@ struct watch_traffic {
     struct client *client;
     VEC_OF(struct subject *);
     json_t *indexes;        /* by label */
-    json_t *failure_counts; /* of the last failures at the previous poll */
+    json_t *failure_counts; /* of the last failures at the previous poll, by namespace or "" */
+    bool is_by_namespace;   /* the account lacks a role in all namespaces */
     bool is_applied;
     bool rejects_more;
 };
@@ -118,7 +121,8 @@ static void add_change(struct watch_traffic *t, const json_t *change)
 struct watch_traffic *watch_traffic_create(struct client *c, const json_t *changes)
 {
     struct watch_traffic *t = mem_alloc(sizeof(*t));
-    *t = (struct watch_traffic){.client = c, .indexes = json_object()};
+    *t = (struct watch_traffic){
+        .client = c, .indexes = json_object(), .failure_counts = json_object()};
     for (size_t i = 0; i < json_array_size(changes); i++)
         add_change(t, json_array_get(changes, i));
     return t;
@@ -161,7 +165,8 @@ static uint32_t count_of(const json_t *object, const char *name)
     return (uint32_t)json_get_int(object, name);
 }
 
-static void add_failure(struct watch_traffic *t, const json_t *f, json_t *counts)
+static void add_failure(struct watch_traffic *t, const json_t *f, const json_t *before,
+                        json_t *counts)
 {
     const enum verdict_rule rule = verdict_rule_of(count_of(f, "status"));
     const struct model_ref route = {.kind = MODEL_ROUTE,
@@ -171,7 +176,7 @@ static void add_failure(struct watch_traffic *t, const json_t *f, json_t *counts
                                STR_ARG(json_text_member(f, "firstTime")), count_of(f, "status"),
                                STR_ARG(json_text_member(f, "path")));
     const uint32_t count = count_of(f, "count");
-    const uint32_t seen = count_of(t->failure_counts, json_string_value(key));
+    const uint32_t seen = count_of(before, json_string_value(key));
     json_put_int(counts, json_string_value(key), count);
     json_decref(key);
     struct subject *all[] = {watched(t, route), find(t, namespace_of(STR(""))),
@@ -182,12 +187,14 @@ static void add_failure(struct watch_traffic *t, const json_t *f, json_t *counts
     }
 }
 
-static enum exit_status read_failures(struct watch_traffic *t)
+/* ns is NULL for all namespaces, here and below. */
+static enum exit_status read_failures(struct watch_traffic *t, const char *ns)
 {
-    const struct client_request get = {.method = "GET",
-                                       .path = "/api/v1/failures?status=4xx&limit=1000"};
+    const struct api_query_parameter query[] = {
+        {"status", "4xx"}, {"limit", "1000"}, {"namespace", ns}, {NULL, NULL}};
+    const char *key = ns != NULL ? ns : "";
     struct client_response response = {0};
-    const enum exit_status status = api_call_send(t->client, &get, &response);
+    const enum exit_status status = api_query_get(t->client, "/api/v1/failures", query, &response);
     if (status != EXIT_STATUS_OK)
         return status;
     const json_t *list = json_object_get(response.json, "data");
@@ -195,9 +202,8 @@ static enum exit_status read_failures(struct watch_traffic *t)
     for (size_t i = 0; i < t->n; i++)
         memset(t->v[i]->failures, 0, sizeof(t->v[i]->failures));
     for (size_t i = 0; i < json_array_size(list); i++)
-        add_failure(t, json_array_get(list, i), counts);
-    json_decref(t->failure_counts);
-    t->failure_counts = counts;
+        add_failure(t, json_array_get(list, i), json_object_get(t->failure_counts, key), counts);
+    json_put(t->failure_counts, key, counts);
     client_response_finish(&response);
     return EXIT_STATUS_OK;
 }
@@ -253,19 +259,25 @@ static void add_rows(struct watch_traffic *t, enum model_kind kind, const json_t
         add_row(t, kind, json_array_get(rows, i));
 }
 
-enum exit_status watch_traffic_poll(struct watch_traffic *t, unsigned seconds)
+static enum exit_status poll_one(struct watch_traffic *t, const char *ns, unsigned seconds)
 {
-    char path[PATH_SIZE];
+    struct buf path;
     struct client_response response = {0};
-    (void)snprintf(path, sizeof(path), "/api/v1/stats?nodes=all&sort=requests&seconds=%u", seconds);
-    const struct client_request get = {.method = "GET", .path = path, .expected_s = seconds};
+    buf_init(&path, QUERY_MAX);
+    (void)!(buf_addf(&path, "/api/v1/stats?nodes=all&sort=requests&seconds=%u", seconds) &&
+            api_query_add(&path, "namespace", ns));
+    const struct client_request get = {
+        .method = "GET", .path = buf_cstr(&path), .expected_s = seconds};
     enum exit_status status = api_call_send(t->client, &get, &response);
+    buf_finish(&path);
     const json_t *data = json_object_get(response.json, "data");
-    const json_t *server = json_object_get(data, "server");
-    if (count_of(json_object_get(server, "responses"), "4xx") > 0)
-        status = read_failures(t);
+    const json_t *total = ns == NULL ? json_object_get(data, "server")
+                                     : json_array_get(json_object_get(data, "namespaces"), 0);
+    if (count_of(json_object_get(total, "responses"), "4xx") > 0)
+        status = read_failures(t, ns);
     if (status == EXIT_STATUS_OK) {
-        add_row(t, SERVER, server);
+        if (ns == NULL)
+            add_row(t, SERVER, total);
         add_rows(t, MODEL_NAMESPACE, json_object_get(data, "namespaces"));
         add_rows(t, MODEL_ROUTE, json_object_get(data, "routes"));
         add_rows(t, MODEL_SERVICE, json_object_get(data, "services"));
@@ -273,6 +285,30 @@ enum exit_status watch_traffic_poll(struct watch_traffic *t, unsigned seconds)
     }
     client_response_finish(&response);
     return status;
+}
+
+/* Each namespace gets its turn. The rules compare shares of requests, so a sample suffices. */
+enum exit_status watch_traffic_poll(struct watch_traffic *t, unsigned seconds)
+{
+    enum exit_status status = t->is_by_namespace ? EXIT_STATUS_OK : poll_one(t, NULL, seconds);
+    for (size_t i = 0; t->is_by_namespace && status == EXIT_STATUS_OK && i < t->n; i++) {
+        if (t->v[i]->kind != MODEL_NAMESPACE)
+            continue;
+        status = read_failures(t, t->v[i]->name); /* those of the other turns do not count */
+        if (status == EXIT_STATUS_OK)
+            status = poll_one(t, t->v[i]->name, seconds);
+    }
+    return status;
+}
+
+static bool reads_all_namespaces(const struct watch_traffic *t)
+{
+    const struct client_request get = {.method = "GET", .path = "/api/v1/stats/server"};
+    struct client_response response = {0};
+    const bool is_forbidden =
+        client_send(t->client, &get, &response) == EXIT_STATUS_OK && response.status == 403;
+    client_response_finish(&response);
+    return !is_forbidden;
 }
 
 /* Replaces a small baseline with the last minutes of one node, if those have more requests. */
@@ -315,7 +351,8 @@ static bool needs_history(const struct subject *s)
 enum exit_status watch_traffic_baseline(struct watch_traffic *t, unsigned seconds)
 {
     size_t histories = 0;
-    enum exit_status status = read_failures(t);
+    t->is_by_namespace = !reads_all_namespaces(t);
+    enum exit_status status = t->is_by_namespace ? EXIT_STATUS_OK : read_failures(t, NULL);
     if (status == EXIT_STATUS_OK)
         status = watch_traffic_poll(t, seconds);
     for (size_t i = 0; status == EXIT_STATUS_OK && i < t->n; i++) {

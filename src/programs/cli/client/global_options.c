@@ -6,12 +6,14 @@
 #include "core/base/container.h"
 #include "core/base/program_name.h"
 #include "core/base/version.h"
+#include "programs/cli/client/environment.h"
 #include "programs/cli/term/table.h"
 
 enum {
     CONTEXT,
     ADMIN,
     AUTH,
+    ENV,
     NAMESPACE,
     ALL_NAMESPACES,
     OUTPUT,
@@ -31,6 +33,7 @@ static const struct usage_option OPTIONS[] = {
     [AUTH] = {"--auth", "-a", "USER[:PASSWORD]",
               "credentials (default: $DGATE_ADMIN_AUTH, or a token or key in $DGATE_ADMIN_TOKEN); "
               "prompts for an omitted password"},
+    [ENV] = ENVIRONMENT_OPTION,
     [NAMESPACE] = {"--namespace", "-n", "NAME", "namespace to use; '*' lists all namespaces"},
     [ALL_NAMESPACES] = {"--all-namespaces", "-A", NULL, "same as --namespace '*'"},
     [OUTPUT] = {"--output", "-o", "FORMAT",
@@ -85,6 +88,9 @@ static int store_option(struct global_options *g, const struct arguments *a, int
         break;
     case AUTH:
         g->auth = a->value;
+        break;
+    case ENV:
+        environment_set(a->value);
         break;
     case NAMESPACE:
         g->ns = a->value;

@@ -10,6 +10,7 @@
 #include "core/codec/json/json_access.h"
 #include "core/codec/url.h"
 #include "programs/cli/client/contexts.h"
+#include "programs/cli/client/environment.h"
 #include "programs/cli/term/diag.h"
 #include "programs/cli/term/terminal.h"
 
@@ -96,7 +97,47 @@ static enum exit_status use_context(struct target *t, const char *name, const js
     return target_parse_url(json_get_string(context, "url"), name, &t->url);
 }
 
-/* Selects the server. Precedence: --admin or --context, $DGATE_ADMIN_API, the current context. */
+/* A context of the same server keeps its credentials and its protection. */
+static enum exit_status use_context_of_url(struct target *t)
+{
+    struct contexts contexts;
+    enum exit_status status = contexts_load(&contexts);
+    if (status != EXIT_STATUS_OK)
+        return status;
+    const char *found = NULL;
+    json_each_member (name, context, contexts.named) {
+        const bool is_current = str_eq(str_of(name), str_of(contexts_current(&contexts)));
+        if (str_eq(json_text_member(context, "url"), str_of(t->url)) &&
+            (found == NULL || is_current))
+            found = name;
+    }
+    if (found != NULL) {
+        free(t->url);
+        t->url = NULL;
+        status = use_context(t, found, json_object_get(contexts.named, found));
+    }
+    contexts_finish(&contexts);
+    return status;
+}
+
+/* variable is $DGATE_ADMIN_API, or NULL. */
+static enum exit_status use_environment(struct target *t, const char *variable)
+{
+    char *other = NULL;
+    enum exit_status status =
+        target_parse_url(environment_admin_api(), "DGATE_ADMIN_API of --env", &t->url);
+    if (status == EXIT_STATUS_OK && variable != NULL)
+        status = target_parse_url(variable, "$DGATE_ADMIN_API", &other);
+    if (other != NULL && !str_eq(str_of(other), str_of(t->url))) {
+        status = diag_usage("$DGATE_ADMIN_API is %s, but .env.%s has %s; unset the variable", other,
+                            environment_name(), t->url);
+    }
+    free(other);
+    return status == EXIT_STATUS_OK ? use_context_of_url(t) : status;
+}
+
+/* Selects the server. Precedence: --admin or --context, the file of --env, $DGATE_ADMIN_API, the
+ * current context. */
 static enum exit_status select_server(struct target *t, const struct global_options *g)
 {
     const char *variable = environment("DGATE_ADMIN_API");
@@ -104,8 +145,13 @@ static enum exit_status select_server(struct target *t, const struct global_opti
     json_t *context = NULL;
     if (g->context != NULL && g->admin != NULL)
         return diag_usage("--context and --admin cannot be used together");
+    environment_select(NULL);
+    if (!environment_check())
+        return EXIT_STATUS_USAGE;
     if (g->admin != NULL)
         return target_parse_url(g->admin, "--admin", &t->url);
+    if (g->context == NULL && environment_admin_api() != NULL)
+        return use_environment(t, variable);
     if (g->context == NULL && variable != NULL)
         return target_parse_url(variable, "$DGATE_ADMIN_API", &t->url);
     enum exit_status status = contexts_load(&contexts);

@@ -9,6 +9,7 @@
 #include "core/base/time_units.h"
 #include "core/codec/json/json_access.h"
 #include "programs/cli/client/command.h"
+#include "programs/cli/client/environment.h"
 #include "programs/cli/client/file_operand.h"
 #include "programs/cli/dev/dev_log.h"
 #include "programs/cli/dev/dev_upload.h"
@@ -160,7 +161,9 @@ static enum exit_status start(struct command_call *call)
 
 static enum exit_status take_file(struct command_call *call)
 {
-    return file_operand_take(&call->arguments, &call->values[FILE_OPTION]);
+    const enum exit_status status = file_operand_take(&call->arguments, &call->values[FILE_OPTION]);
+    environment_select(call->values[FILE_OPTION]);
+    return status;
 }
 
 const struct command dev_command = {

@@ -7,6 +7,7 @@
 #include "config/file/wrangler_file.h"
 #include "core/base/file.h"
 #include "programs/cli/client/command.h"
+#include "programs/cli/local/env_types.h"
 #include "programs/cli/local/server_file.h"
 #include "programs/cli/term/diag.h"
 #include "programs/cli/term/sibling.h"
@@ -47,6 +48,7 @@ static enum exit_status check_types(const struct server_file *f, const char *con
 
 static enum exit_status check_project(const struct server_file *f)
 {
+    env_types_write(f->path, f->env_names);
     char marker[PATH_MAX];
     char *dir = file_directory(f->path != NULL ? f->path : "");
     const char *folder = *dir != '\0' ? dir : ".";
@@ -64,7 +66,8 @@ static enum exit_status check(struct server_file *f, const struct arguments *a)
     if (a->operands.n > 0 && f->is_strict)
         return diag_usage("--strict checks a configuration: name it with --config FILE");
     if (a->operands.n > 0)
-        return check_types(f, a->operands.v, a->operands.n);
+        return environment_check() ? check_types(f, a->operands.v, a->operands.n)
+                                   : EXIT_STATUS_FAILED;
     if (f->path == NULL && getenv("DG_CONFIG_DATA") == NULL)
         return diag_usage(
             "there is no dgate.yaml here; use --config FILE, or name files to type-check");

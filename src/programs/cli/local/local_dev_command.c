@@ -21,6 +21,7 @@
 #include "programs/cli/dev/file_watch.h"
 #include "programs/cli/local/dev_inspector.h"
 #include "programs/cli/local/dev_server.h"
+#include "programs/cli/local/env_types.h"
 #include "programs/cli/term/diag.h"
 #include "programs/cli/term/interrupt.h"
 #include "programs/cli/term/sibling.h"
@@ -53,7 +54,7 @@ static const struct usage_option OPTIONS[] = {
     [INSPECT] = {"--inspect", NULL, NULL, "let VS Code or Chrome DevTools debug the modules"},
     [INSPECT_PORT] = {"--inspect-port", NULL, "PORT",
                       "port for --inspect, which it implies; 0: any (default: 9229)"},
-    WRANGLER_TOOL_ENV,
+    ENVIRONMENT_OPTION,
     WRANGLER_TOOL_MAIN,
     WRANGLER_TOOL_OMIT,
 };
@@ -185,8 +186,10 @@ static bool bundle(struct dev *d)
         if (path != NULL)
             (void)!file_watch_add(d->watch, path);
     }
-    if (ok)
+    if (ok) {
         dev_inspector_update(&d->inspector, &d->file, inputs);
+        env_types_write(d->file.path, d->file.env_names);
+    }
     json_decref(inputs);
     return ok;
 }
@@ -291,7 +294,7 @@ static enum exit_status run(struct command_call *call)
         return status;
     if (call->globals->auth != NULL || call->globals->ns != NULL)
         return diag_usage("--auth and --namespace need --admin or --context");
-    env_file_enable();
+    env_file_enable_secrets();
     server_file_init(&d.file, d.flag);
     wrangler_tool_set("command", "dev");
     d.server.host = address_host(str_of(command_has(call, IP) ? call->values[IP] : LOOPBACK));

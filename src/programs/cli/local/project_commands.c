@@ -3,6 +3,7 @@
 #include "config/file/load/env_file.h"
 #include "core/base/program_name.h"
 #include "programs/cli/client/command.h"
+#include "programs/cli/client/environment.h"
 #include "programs/cli/local/server_file.h"
 #include "programs/cli/term/sibling.h"
 
@@ -14,9 +15,18 @@ static enum exit_status forward(const struct global_options *g, const char *comm
     enum exit_status status = server_file_reject_remote(g, command);
     vec_push(&all, PROGRAM_NAME_FRONT);
     vec_push(&all, command);
-    while (*args != NULL)
-        vec_push(&all, *args++);
+    for (; *args != NULL; args++) {
+        if (str_starts(str_of(*args), STR("--env=")))
+            environment_set(*args + STR("--env=").len);
+        else if (str_eq(str_of(*args), STR("--env")) && args[1] != NULL)
+            environment_set(*++args);
+        else
+            vec_push(&all, *args);
+    }
     vec_push(&all, NULL);
+    environment_select(NULL);
+    if (!environment_check())
+        status = EXIT_STATUS_USAGE;
     if (status == EXIT_STATUS_OK)
         status = sibling_exec(SIBLING_RUNTIME, all.v);
     vec_finish(&all);

@@ -22,6 +22,7 @@ static const struct usage_option OPTIONS[] = {
     SERVER_FILE_OPTIONS,
     {"--dry-run", NULL, NULL, "show the plan and its effect on requests, and change nothing"},
     PLAN_EFFECTS_OPTIONS,
+    {"--env", NULL, "NAME", "the environment with which the server was started"},
 };
 
 static const struct usage USAGE = {

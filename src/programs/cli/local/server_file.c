@@ -9,6 +9,7 @@
 #include "config/file/load/resource_file.h"
 #include "config/file/wrangler_file.h"
 #include "programs/cli/client/file_operand.h"
+#include "programs/cli/local/env_types.h"
 #include "programs/cli/resource/module_bundle.h"
 #include "programs/cli/term/diag.h"
 
@@ -86,6 +87,7 @@ void server_file_init(struct server_file *f, const char *flag)
 {
     *f = (struct server_file){.path = config_find(flag != NULL ? flag : wrangler_file_find()),
                               .is_given = flag != NULL};
+    environment_select(f->path);
 }
 
 static void forget_contents(struct server_file *f)
@@ -93,7 +95,8 @@ static void forget_contents(struct server_file *f)
     json_decref(f->sources);
     json_decref(f->sites);
     json_decref(f->modules);
-    f->sources = f->modules = f->sites = NULL;
+    json_decref(f->env_names);
+    f->env_names = f->sources = f->modules = f->sites = NULL;
 }
 
 void server_file_finish(struct server_file *f)
@@ -139,18 +142,19 @@ bool server_file_bundle(struct server_file *f, json_t *inputs)
     struct stat s = {0};
     forget_contents(f);
     if (f->path == NULL || stat(f->path, &s) != 0 || !S_ISREG(s.st_mode))
-        return wrangler_tool_check_used(); /* a pipe can be read only once */
+        return environment_check() && wrangler_tool_check_used(); /* a pipe can be read only once */
     (void)!resource_file_load_untagged(f->path, &file, &warnings, &problems, &e);
     f->sources = json_incref(file.sources);
     f->modules = json_incref(json_object_get(file.lists, "modules"));
+    f->env_names = env_types_names(json_object_get(file.lists, "secrets"), file.module_env);
     f->sites = json_incref(file.sites);
     if (inputs != NULL && file.sources != NULL)
         (void)json_array_extend(inputs, file.sources);
     if (inputs != NULL)
         (void)json_array_extend(inputs, file.inputs);
     const bool is_plain = json_array_size(file.sources) == 0 && file.translation == NULL;
-    const bool ok =
-        (problems.n > 0 || wrangler_tool_check_used()) && (is_plain || bundle(f, &file, inputs));
+    const bool ok = environment_check() && (problems.n > 0 || wrangler_tool_check_used()) &&
+                    (is_plain || bundle(f, &file, inputs));
     config_warnings_finish(&warnings);
     model_problems_finish(&problems);
     resource_file_finish(&file);

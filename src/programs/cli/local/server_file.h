@@ -22,12 +22,13 @@ enum { SERVER_FILE_START_COUNT = SERVER_FILE_OPTION_COUNT + WRANGLER_TOOL_OPTION
 extern const struct usage_option server_file_options[SERVER_FILE_START_COUNT + 1];
 
 struct server_file {
-    char *path;      /* as the server finds it; NULL: there is none */
-    bool is_given;   /* by --config or an operand */
-    bool is_strict;  /* --strict */
-    json_t *sources; /* as in struct resource_file; NULL before bundling */
-    json_t *modules; /* the list that sources belongs to; likewise */
-    json_t *sites;   /* [{"host", "tls", "port" of its listener or 0}, ...]; likewise */
+    char *path;        /* as the server finds it; NULL: there is none */
+    bool is_given;     /* by --config or an operand */
+    bool is_strict;    /* --strict */
+    json_t *sources;   /* as in struct resource_file; NULL before bundling */
+    json_t *modules;   /* the list that sources belongs to; likewise */
+    json_t *sites;     /* [{"host", "tls", "port" of its listener or 0}, ...]; likewise */
+    json_t *env_names; /* env_types_names(); likewise */
 
     /* Only in server_file_run(): */
     const struct global_options *globals;

@@ -60,7 +60,8 @@ static void print_table(const struct query *q, const json_t *data)
     } else if (q->kind != NULL) {
         stats_table_add(t, q->kind, data, q->seconds);
     } else {
-        stats_table_add(t, "server", json_object_get(data, "server"), q->seconds);
+        if (json_object_get(data, "server") != NULL)
+            stats_table_add(t, "server", json_object_get(data, "server"), q->seconds);
         for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
             stats_table_add_all(t, kinds[i][0], json_object_get(data, kinds[i][1]), q->seconds);
     }

@@ -39,6 +39,10 @@ void wrangler_tool_set(const char *name, const char *value)
 bool wrangler_tool_take(const struct usage_option *option, const char *value)
 {
     static const struct usage_option ours[] = {WRANGLER_TOOL_OPTIONS};
+    if (strcmp(option->name, "--env") == 0) {
+        environment_set(value);
+        return true;
+    }
     for (size_t i = 0; i < ARRAY_LEN(ours); i++) {
         if (strcmp(option->name, ours[i].name) == 0) {
             unused = ours[i].name;
@@ -112,6 +116,8 @@ static void print_new_notes(json_t *notes)
 
 json_t *wrangler_tool_translate(const char *path, json_t *subject)
 {
+    wrangler_tool_set("env", environment_name());
+    environment_note_wrangler();
     char *dir = file_directory(path);
     char *folder = realpath(dir[0] != '\0' ? dir : ".", NULL);
     json_t *input = json_pack("{s:s?, s:O, s:O, s:o}", "folder", folder, "subject", subject,

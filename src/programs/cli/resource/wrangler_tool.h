@@ -6,11 +6,8 @@
 #include <jansson.h>
 
 #include "core/base/arguments.h"
+#include "programs/cli/client/environment.h"
 
-#define WRANGLER_TOOL_ENV                                                                          \
-    {                                                                                              \
-        "--env", NULL, "NAME", "environment of a wrangler file (default: $CLOUDFLARE_ENV)"         \
-    }
 #define WRANGLER_TOOL_MAIN                                                                         \
     {                                                                                              \
         "--main", NULL, "FILE", "entry file, in place of main in a wrangler file"                  \
@@ -25,7 +22,7 @@
             "bindings of a wrangler file to leave out, with commas between them"                   \
     }
 #define WRANGLER_TOOL_OPTIONS                                                                      \
-    WRANGLER_TOOL_ENV, WRANGLER_TOOL_MAIN, WRANGLER_TOOL_HOST, WRANGLER_TOOL_OMIT
+    ENVIRONMENT_OPTION, WRANGLER_TOOL_MAIN, WRANGLER_TOOL_HOST, WRANGLER_TOOL_OMIT
 
 enum { WRANGLER_TOOL_OPTION_COUNT = 4 };
 

@@ -5,9 +5,11 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "config/bundle/project_usage.h"
 #include "config/file/file_text.h"
 #include "core/base/arguments.h"
 #include "core/base/container.h"
+#include "core/base/file.h"
 #include "core/codec/json/json_access.h"
 #include "programs/runtime/compiler_client.h"
 #include "programs/runtime/diagnostics.h"
@@ -48,7 +50,8 @@ const struct usage check_command_usage = {
 struct check {
     struct script_trial trial;
     const char *api;
-    const char *root; /* NULL: none */
+    const char *root;    /* NULL: none */
+    const char *project; /* the folder with its types */
     struct config *config;
     struct compiler_client *compiler;
     struct sources *sources;
@@ -240,8 +243,21 @@ static json_t *read_type_files(const json_t *paths)
     return files;
 }
 
+static void add_env_types(struct check *c)
+{
+    char path[PATH_MAX];
+    size_t bytes = 0;
+    json_auto_t *file = c->root == NULL && file_join(path, c->project, PROJECT_USAGE_ENV_TYPES)
+                            ? read_type_file(path, &bytes)
+                            : NULL;
+    json_t *text = json_object_get(file, "text");
+    if (text != NULL)
+        json_decref(call_checker(c, json_pack("{s:s, s:O}", "check", "env", "source", text)));
+}
+
 static void check_types(struct check *c)
 {
+    add_env_types(c);
     json_t *response =
         call_checker(c, json_pack("{s:s, s:b}", "check", "types", "resolves", c->root == NULL));
     for (int round = 0;
@@ -316,6 +332,10 @@ static int check(struct check *c, const struct arguments *a, const char *config)
         (void)fprintf(stderr, "dgate-runtime check: %s\n", e.msg);
         return ARGUMENTS_FAILED;
     }
+    struct stat st;
+    const bool is_folder =
+        a->operands.n == 1 && stat(a->operands.v[0], &st) == 0 && S_ISDIR(st.st_mode);
+    c->project = is_folder ? a->operands.v[0] : ".";
     c->config = harness_config(config, LOG_WARN);
     const int status = c->config != NULL ? run(c) : ARGUMENTS_FAILED;
     compiler_client_destroy(c->compiler);

@@ -167,10 +167,15 @@ static struct config *load_config(const struct invocation *args)
 
 static void note_env_file(void)
 {
-    json_t *used = env_file_used();
+    json_t *used = env_file_is_named() ? NULL : env_file_used();
+    const char *separator = "note: ";
     for (void *it = json_object_iter(used); it != NULL; it = json_object_iter_next(used, it)) {
-        (void)fprintf(stderr, "note: %s comes from .env, which dgate run and apply do not read\n",
-                      json_object_iter_key(it));
+        (void)fprintf(stderr, "%s%s", separator, json_object_iter_key(it));
+        separator = ", ";
+    }
+    if (json_object_size(used) > 0) {
+        (void)fprintf(stderr, " come%s from .env, which dgate run and apply do not read\n",
+                      json_object_size(used) == 1 ? "s" : "");
     }
 }
 

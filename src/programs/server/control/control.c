@@ -693,6 +693,8 @@ static void apply_file(void *user)
     struct control *c = user;
     struct init_node node = init_node_of(c);
     node.nodes = c->takeover.nodes;
+    if (atomic_load(&c->scoreboard->is_reloading) != 0)
+        node.lack = INIT_RESOURCES_REJECT;
     if (offline_is_on)
         control_offline_apply_file(c, on_initialized);
     else if (!c->stopping)

@@ -36,6 +36,9 @@ void control_offline_apply_file(struct control *c, init_resources_done done)
         .store = c->store,
         .config = c->launch->config,
         .is_pristine = json_is_true(offline_mode_setting("pristine")),
+        /* Only the preview of a reload has the store of a server. */
+        .lack = json_is_false(offline_mode_setting("pristine")) ? INIT_RESOURCES_REJECT
+                                                                : INIT_RESOURCES_INVENT,
         .node = json_string_value(offline_mode_setting("node"))};
     if (json_is_false(offline_mode_setting("applies")))
         done(c, NULL);

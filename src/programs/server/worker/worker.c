@@ -636,6 +636,7 @@ static void finish(struct worker *w)
     resolver_destroy(w->resolver);
     descriptors_destroy(w->descriptors);
     free(w->global_headers);
+    json_decref(w->declared_secrets);
     free(w->tags);
     scoreboard_unmap(w->scoreboard);
     node_job_failures_share(NULL);

@@ -69,6 +69,7 @@ struct worker {
     struct timeout abort; /* set after WORKER_SIGNAL_ABORT */
     struct signals *signals[6];
     struct proxy_header *global_headers;
+    json_t *declared_secrets; /* for struct proxy_options */
     const char **tags;
     bool serving;
     bool stopping;

@@ -196,6 +196,7 @@ void worker_proxy_open(struct worker *w)
     options.may_log_module_error_user = w;
     options.read_resource = read_stored;
     options.store_user = w;
+    options.declared_secrets = w->declared_secrets = json_deep_copy(c->declared_secrets);
     options.revision = state_revision;
     options.call_control = call_control;
     options.call_control_user = w;

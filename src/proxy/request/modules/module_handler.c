@@ -12,6 +12,7 @@
 #include "proxy/request/modules/module_breaker.h"
 #include "proxy/request/modules/module_error.h"
 #include "proxy/request/modules/module_reject.h"
+#include "proxy/request/modules/module_secrets.h"
 #include "proxy/request/modules/proxy_modules.h"
 #include "proxy/request/observe/proxy_trace.h"
 #include "proxy/request/proxy_error.h"
@@ -65,6 +66,8 @@ static enum proxy_action acquire(struct module_handler *h, struct catalog_handle
     struct proxy_request *r = h->request;
     struct err e __attribute__((uninitialized));
     enum proxy_action action = proxy_hops_check_fetches(r);
+    if (action == PROXY_NEXT)
+        action = module_secrets_check(r);
     if (action != PROXY_NEXT)
         return action;
     struct route_modules *program =

@@ -8,6 +8,7 @@
 #include "proxy/request/modules/module_call.h"
 #include "proxy/request/modules/module_canary.h"
 #include "proxy/request/modules/module_error.h"
+#include "proxy/request/modules/module_secrets.h"
 #include "proxy/request/proxy_error.h"
 #include "proxy/request/proxy_state.h"
 #include "script/jsc/jsc_library.h"
@@ -129,7 +130,9 @@ enum proxy_action proxy_program_link(struct proxy_request *r)
         return proxy_program_wait(r);
     if (r->held != NULL && r->route->module_count == 0)
         return proxy_request_jump(r, PROXY_RELEASE_RESPONSE);
-    const enum proxy_action checked = proxy_hops_check_fetches(r);
+    enum proxy_action checked = proxy_hops_check_fetches(r);
+    if (checked == PROXY_NEXT)
+        checked = module_secrets_check(r);
     if (checked != PROXY_NEXT)
         return checked;
     struct route_modules *retained = r->program; /* released with the request if it fails here */

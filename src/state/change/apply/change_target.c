@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "config/model/declared_secrets.h"
 #include "config/model/fields/fields.h"
 #include "config/model/operations/hidden_fields.h"
 #include "config/model/operations/hidden_input.h"
@@ -80,6 +81,12 @@ static void inherit_stored(struct reader *d, const struct change_target_item *it
     if (stored != NULL) {
         copy_field(f, r, stored);
         model_destroy(stored);
+    } else if (r->kind == MODEL_SECRET) {
+        const struct model_ref ref = model_ref_of(r);
+        char *advice = declared_secrets_advice(&ref);
+        CHANGE_CHECK_PROBLEM_AS(d->problems, MODEL_PROBLEM_REQUIRED, item->path, f->name,
+                                "is required: %s", advice);
+        free(advice);
     } else if ((f->flags & FIELDS_REQUIRED) != 0) {
         CHANGE_CHECK_PROBLEM_AS(d->problems, MODEL_PROBLEM_REQUIRED, item->path, f->name,
                                 "is required: %s", f->doc);

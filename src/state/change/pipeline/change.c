@@ -97,6 +97,7 @@ struct change {
     json_t *roles;
     char *set;             /* "": none */
     uint64_t set_revision; /* precondition, or CHANGE_ANY */
+    json_t *declared_secrets;
     bool adopt;
     bool dry_run;
     bool is_restore;
@@ -137,6 +138,7 @@ static void change_free(struct change *c)
     free(c->author);
     free(c->source);
     json_decref(c->roles);
+    json_decref(c->declared_secrets);
     free(c->set);
     model_problems_finish(&c->result.problems);
     model_problems_finish(&c->result.warnings);
@@ -479,6 +481,7 @@ static void check(struct change *c)
     if (change_view_create(s->store, s->routes, c->parts.v, c->parts.n,
                            s->options.default_namespace, &c->view, &c->result.error) != ERR_OK)
         return;
+    change_view_declare(c->view, c->declared_secrets);
     check_view(c);
     if (change_view_end_snapshot(c->view, &c->result.error) != ERR_OK)
         model_problems_finish(&c->result.problems); /* they may come from missing data */
@@ -799,6 +802,7 @@ void change_submit(struct change_sink *s, const struct change_request *request, 
     c->author = mem_dup(request->author.p, request->author.len);
     c->source = mem_dup(request->source.p, request->source.len);
     c->roles = json_incref(request->roles);
+    c->declared_secrets = json_incref(request->declared_secrets);
     c->set = mem_dup(request->set.p, request->set.len);
     c->set_revision = request->set_revision;
     c->adopt = request->adopt;

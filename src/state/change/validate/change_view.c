@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/model/declared_secrets.h"
 #include "config/model/modules/builtin_modules.h"
 #include "config/model/operations/hidden_fields.h"
 #include "config/model/policies/policies.h"
@@ -29,6 +30,7 @@ struct change_view {
     struct change_part *parts;
     size_t n;
     bool default_namespace;
+    const json_t *declared_secrets;
     struct hmap overlay; /* parts by key */
     struct hmap seen;
     struct guards guards;
@@ -307,4 +309,14 @@ const struct engine_guard *change_view_guards(const struct change_view *v, size_
 {
     *count = v->guards.n;
     return v->guards.v;
+}
+
+void change_view_declare(struct change_view *v, const json_t *secrets)
+{
+    v->declared_secrets = secrets;
+}
+
+bool change_view_awaits(struct change_view *v, const struct model_ref *ref)
+{
+    return declared_secrets_has(v->declared_secrets, ref) && !change_view_exists(v, ref);
 }

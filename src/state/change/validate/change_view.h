@@ -24,6 +24,11 @@ enum err_code change_view_end_snapshot(struct change_view *v, struct err *e)
 /* Returns the revision of the set's last membership change, or 0 if the set does not exist. */
 uint64_t change_view_set_revision(const struct change_view *v, struct str set);
 
+/* Borrows the declared_secrets of the request. change_view_awaits() returns true for one of them that
+ * does not exist yet. */
+void change_view_declare(struct change_view *v, const json_t *secrets);
+bool change_view_awaits(struct change_view *v, const struct model_ref *ref);
+
 /* Returns true if ref exists after the change. */
 bool change_view_exists(struct change_view *v, const struct model_ref *ref);
 

@@ -54,7 +54,7 @@ static void check_reference(void *user, enum model_kind kind, const char *name, 
     const struct model_ref ref = {.kind = kind, .ns = str_of(c->use->ns), .name = str_of(name)};
     const bool is_reserved = kind == MODEL_SECRET && reserved_name_is(ref.name);
     if (change_backends_is_qualified(kind, name) ||
-        (!is_reserved && change_view_exists(c->view, &ref)))
+        (!is_reserved && (change_view_exists(c->view, &ref) || change_view_awaits(c->view, &ref))))
         return;
     const char *why = is_reserved ? "is reserved for policies" : "not found";
     char field[FIELD_SIZE];

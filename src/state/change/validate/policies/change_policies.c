@@ -28,6 +28,8 @@ static void check_reference(void *user, enum model_kind kind, const char *name, 
     const struct model_ref ref = {.kind = kind,
                                   .ns = e->ref.kind == MODEL_NAMESPACE ? e->ref.name : e->ref.ns,
                                   .name = str_of(name)};
+    if (change_view_awaits(l->view, &ref))
+        return;
     struct model_resource *stored = NULL;
     const struct policies_field *row = policies_field_at(path);
     struct err why;

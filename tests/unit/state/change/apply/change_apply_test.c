@@ -124,7 +124,8 @@ static void test_omitted_secrets_keep_their_value(void **state)
     begin(&o, f, SET(""), "{'secrets':[{'name':'none'}]}");
     wait_until_done(&o);
     assert_string_equal(o.problem,
-                        "secrets[0].data: is required: the secret text; never shown again");
+                        "secrets[0].data: is required: the server has no value for the secret "
+                        "none; run dgate secret create none data@=-");
     assert_null(o.plan);
 }
 
