@@ -10,6 +10,7 @@ export function bundle(contents, constants = {}) {
 }
 
 const handlers = (names) => `export { ${names} } from './handlers';`;
+const jsonEdit = (name) => `export { ${name} as default } from './json_edits';`;
 const program = (name, file = 'programs') => `import { ${name} } from './${file}'; export default { fetch: ${name} };`;
 
 // The entry points of DGate's modules, by route.
@@ -22,6 +23,11 @@ export const ENTRIES = {
     stream: handlers('rewriteEvents as responseModifier'),
     events: handlers('rewriteEvents as responseModifier'),
     middleware: "export { default } from './middleware';",
+    field: jsonEdit('field'),
+    records: jsonEdit('records'),
+    paths: jsonEdit('paths'),
+    'event-paths': jsonEdit('eventPaths'),
+    validate: program('validate', 'validate'),
     wrap: program('wrap'),
     rewrite: program('rewrite'),
     fan: program('fan'),

@@ -18,7 +18,7 @@ function sourceOf(entry: string, { upstreams: { ports } }: Setup): string {
 
 function dgate(setup: Setup): string[] {
     const { ITEMS, STREAMS } = setup.upstreams.ports;
-    const serviceOf = (name: string): string | undefined => (name === 'fan' ? undefined : name === 'events' ? 'streams' : 'up');
+    const serviceOf = (name: string): string | undefined => (name === 'fan' ? undefined : name.startsWith('event') ? 'streams' : 'up');
     const route = (name: string, modules: unknown[]): object => ({ name, paths: [`/${name}/**`], methods: ['*'], service: serviceOf(name), modules });
     return dgateCommand(setup, {
         services: [{ name: 'up', urls: [origin(ITEMS)] }, { name: 'streams', urls: [origin(STREAMS)] }],

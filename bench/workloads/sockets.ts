@@ -129,6 +129,7 @@ const eventOpener = (path: string, event: string, mark: string): Opener => async
 
 export const openEvents: Opener = eventOpener('/sse/a', `data: ${SMALL}\n\n`, SMALL);
 export const openEditedEvents: Opener = eventOpener('/events/a', EVENTS[0], '"model":"public"');
+export const openEventsEditedByPath: Opener = (side) => (side.name === 'dgate' ? eventOpener('/event-paths/a', EVENTS[0], '"model":"public"') : openEditedEvents)(side);
 
 export const openTls: Opener = async (side) => {
     const socket = connectTls(side);

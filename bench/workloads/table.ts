@@ -1,7 +1,7 @@
 // The workloads, in groups that share their servers.
 import type { SideName } from '../../tools/figures/workloads';
 import { connectionKib, idleCpu, memoryMib, restartMs, settle, useRoutes } from './footprint';
-import { moduleEvents, moduleRequests } from './module_requests';
+import { moduleEvents, moduleEventsByPath, moduleRequests } from './module_requests';
 import { RUNTIMES } from './module_sides';
 import { requests } from './requests';
 import { scaled } from './settings';
@@ -86,10 +86,18 @@ const MODULES: Workload[] = [
     row('module-json-50k-intl', '50 KB with some characters outside Latin-1', moduleRequests('json', 'items-intl')),
     row('module-json-1m', '1 MB', moduleRequests('json', 'items-1m')),
     row('module-transform-50k', '50 KB with `dgate:transform`', moduleRequests('json', 'items-50k', 'transform')),
+    row('module-edit-paths-2k', '`editJson()` by paths in a middleware, 2 KB', moduleRequests('json', 'items-2k', 'paths')),
+    row('module-edit-paths-1m', '1 MB', moduleRequests('json', 'items-1m', 'paths')),
+    row('module-edit-field-2k', '`editJson()` with a callback that sets one member, 2 KB', moduleRequests('field', 'items-2k')),
+    row('module-edit-field-50k', '50 KB', moduleRequests('field', 'items-50k')),
+    row('module-edit-field-1m', '1 MB', moduleRequests('field', 'items-1m')),
+    row('module-edit-records-50k', '50 KB with a callback that edits every record', moduleRequests('json', 'items-50k', 'records')),
+    row('module-validate-2k', 'a POST of 2 KB, validated with zod', moduleRequests('validate', 'items-2k'), NO_NGINX),
     row('module-program-json-50k', '50 KB with `fetch()`', moduleRequests('json', 'items-50k', 'rewrite')),
     row('module-program-fan-out', 'three responses joined', moduleRequests('fan', 'items-2k')),
     row('module-sse', 'an event edited by a `TransformStream`', moduleEvents),
     row('module-stream-short', 'a response of ten such events', moduleRequests('stream', 'chat')),
+    row('module-edit-sse', 'an event edited by paths', moduleEventsByPath),
     row('module-hono-proxy', 'Hono as a proxy, with three middlewares', moduleRequests('hono', 'items-2k'), NO_NGINX),
     row('module-html-50k', '`HTMLRewriter` changes 105 links', moduleRequests('html', 'page'), NO_NGINX),
     row('module-peak-memory', 'the largest process, after these', async (side) => side.peakKib() / 1024, { unit: 'MiB' }),

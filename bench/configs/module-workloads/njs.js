@@ -16,6 +16,13 @@ async function json(r) {
     r.return(200, JSON.stringify(page));
 }
 
+async function field(r) {
+    const response = await r.subrequest(`/0${r.uri}`);
+    const page = JSON.parse(response.responseText);
+    page.source = 'gateway';
+    r.return(200, JSON.stringify(page));
+}
+
 async function fan(r) {
     const all = await Promise.all([0, 1, 2].map((i) => r.subrequest(`/${i}/fan/items-2k`)));
     r.return(200, JSON.stringify(all.map((response) => JSON.parse(response.responseText).items[0])));
@@ -33,4 +40,4 @@ function events(r, text, flags) {
     r.sendBuffer(parts.map(editEvent).join(''), { last: flags.last, flush: true });
 }
 
-export default { name, signer, denyFrames, removeLength, json, fan, events };
+export default { name, signer, denyFrames, removeLength, json, field, fan, events };

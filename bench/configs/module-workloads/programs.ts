@@ -14,6 +14,12 @@ export async function rewrite(request: Request): Promise<Response> {
     return Response.json(editPage(await (await forward(request)).json()));
 }
 
+export async function field(request: Request): Promise<Response> {
+    const page = await (await forward(request)).json();
+    page.source = "gateway";
+    return Response.json(page);
+}
+
 export async function fan(): Promise<Response> {
     return Response.json(await Promise.all(FAN_OUT.map(async (origin) => (await (await fetch(`${origin}/fan/items-2k`)).json()).items[0])));
 }
