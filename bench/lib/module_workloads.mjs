@@ -35,6 +35,9 @@ export const ENTRIES = {
     hono: program('hono', 'hono'),
 };
 
+// The modules of the route with three middlewares.
+export const LAYERS = Object.fromEntries(['user', 'tenant', 'region'].map((name) => [name, `export { ${name} as default } from './layers';`]));
+
 export const EVENTS = Array.from({ length: 10 }, (_, i) => {
     const data = { id: 'chat-81f3', object: 'chunk', created: 1790000000, model: 'internal-7b', choices: [{ index: 0, delta: { content: `word ${i}` } }] };
     return `data: ${JSON.stringify(data)}\n\n`;

@@ -59,8 +59,9 @@ async function checkWork(side: Side, url: string, work: string, body: string): P
     checkBody(work, String(BODIES[body]), String(rest));
     const isGuard = ['store', 'hmac', 'hono'].includes(work);
     if (isGuard) assert.match((await curl(url, FORGED)).head, /^http\/1.1 401/);
-    if (isGuard || work === 'header') assert.match(head, /x-seen: ada/);
-    if (work === 'header' || work === 'hono') assert.match(head, /x-frame-options: deny/);
+    if (isGuard || work === 'header' || work === 'three') assert.match(head, /x-seen: ada/);
+    if (['header', 'hono', 'three', 'folder'].includes(work)) assert.match(head, /x-frame-options: deny/);
+    if (work === 'three') for (const line of ['x-content-type-options: nosniff', 'referrer-policy: no-referrer']) assert.ok(head.includes(line), line);
     return rest.length;
 }
 

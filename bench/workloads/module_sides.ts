@@ -1,6 +1,6 @@
 // The sides of the module workloads: each writes its files, and returns its command. One worker serves all routes.
-import { resolve } from 'node:path';
-import { bundle, ENTRIES } from '../lib/module_workloads.mjs';
+import { join, resolve } from 'node:path';
+import { bundle, ENTRIES, LAYERS } from '../lib/module_workloads.mjs';
 import { bunCommand, CONFIGS, fill } from '../lib/sides.mjs';
 import { type Commands, dgateCommand, NGINX_VALUES, nginxCommand, type Setup, write } from './configure';
 
@@ -10,6 +10,8 @@ const RUNTIME = "export { default } from './runtime';";
 export const WORKERD: string = resolve(`node_modules/@cloudflare/workerd-linux-${process.arch === 'arm64' ? 'arm64' : '64'}`);
 
 const origin = (port: number): string => `http://127.0.0.1:${port}`;
+
+const folderOf = (setup: Setup): string => join(setup.upstreams.www, 'static');
 
 function sourceOf(entry: string, { upstreams: { ports } }: Setup): string {
     const FAN_OUT = [ports.ITEMS, ports.SECOND, ports.THIRD].map(origin);
@@ -22,14 +24,20 @@ function dgate(setup: Setup): string[] {
     const route = (name: string, modules: unknown[]): object => ({ name, paths: [`/${name}/**`], methods: ['*'], service: serviceOf(name), modules });
     return dgateCommand(setup, {
         services: [{ name: 'up', urls: [origin(ITEMS)] }, { name: 'streams', urls: [origin(STREAMS)] }],
-        modules: Object.entries(ENTRIES).map(([name, entry]) => ({ name, moduleType: 'javascript', payloadFile: write(setup, `${name}.js`, sourceOf(entry, setup)) })),
-        routes: [route('up', []), route('transform', [TRANSFORM]), ...Object.keys(ENTRIES).map((name) => route(name, [name]))],
-    });
+        modules: Object.entries({ ...ENTRIES, ...LAYERS }).map(([name, entry]) => ({ name, moduleType: 'javascript', payloadFile: write(setup, `${name}.js`, sourceOf(entry, setup)) })),
+        routes: [
+            route('up', []),
+            route('transform', [TRANSFORM]),
+            route('three', Object.keys(LAYERS)),
+            { ...route('folder', ['middleware']), service: undefined, stripPath: true, policies: { static: { root: folderOf(setup) } } },
+            ...Object.keys(ENTRIES).map((name) => route(name, [name])),
+        ],
+    }, { static_dirs: [`default:${setup.upstreams.www}`] });
 }
 
 /** Debian's nginx, which has these modules. */
 const scripted = (language: string, modules: string[]) => (setup: Setup): string[] => {
-    const values = { ...NGINX_VALUES, ...setup.upstreams.ports, DIR: setup.dir, PORT: setup.ports.plain, CONFIGS, SESSION };
+    const values = { ...NGINX_VALUES, ...setup.upstreams.ports, DIR: setup.dir, PORT: setup.ports.plain, CONFIGS, SESSION, FOLDER: folderOf(setup) };
     const [GLOBAL, LOCATIONS] = fill(`module-workloads/${language}.conf`, values).split('# locations\n');
     const MODULES = modules.map((name) => `load_module /usr/lib/nginx/modules/${name}_module.so;`).join('\n');
     return nginxCommand({ ...setup, program: 'nginx' }, fill('module-workloads/nginx.conf', { ...values, MODULES, GLOBAL, LOCATIONS }));

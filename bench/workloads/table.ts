@@ -79,6 +79,8 @@ const MODULES: Workload[] = [
     row('module-header', 'handlers set a request and a response header', moduleRequests('header', 'items-2k')),
     row('module-middleware-header', 'the same as a middleware', moduleRequests('header', 'items-2k', 'middleware')),
     row('module-program-header', 'the same with `fetch()`', moduleRequests('header', 'items-2k', 'wrap')),
+    row('module-middleware-three', 'three middlewares that set two headers each', moduleRequests('three', 'items-2k')),
+    row('module-middleware-folder', 'a file of 2 KB behind a middleware', moduleRequests('folder', 'items-2k'), { without: ['bun', 'workerd'] }),
     row('module-guard-store', 'a session lookup', moduleRequests('store', 'items-2k'), { without: ['njs'] }),
     row('module-guard-hmac', 'a signature check', moduleRequests('hmac', 'items-2k')),
     row('module-json-2k', 'a handler edits 2 KB of JSON', moduleRequests('json', 'items-2k')),

@@ -2,7 +2,7 @@
 // microtask is one. So jobs are counted here, and the host is asked now and then.
 
 import { bindCallback } from "./async_context";
-import { currentContext, switchContext } from "./current";
+import { currentContext, switchContext, visitNumber } from "./current";
 import { host } from "./host";
 
 const JOBS_PER_TICK = 128;
@@ -59,13 +59,28 @@ export function watchSource(wrapper: unknown): void {
     for (const name of NAMES) named = named || apply(includes, source, [name]);
 }
 
+let drainingEntry = 0; // the VM entry whose promise jobs run
+const afterJobs: ((value: undefined) => void)[] = [];
+
 // At the end of an entry: what promises put off runs now, as a part of it, and so within its limit.
 export function drain(): void {
-    if (!used && !named) return;
+    if ((!used && !named) || drainingEntry === visitNumber()) return;
     const context = currentContext();
+    drainingEntry = visitNumber();
     host.drain();
-    switchContext(context);
+    drainingEntry = 0;
     used = false;
+    while (afterJobs.length > 0) {
+        afterJobs.shift()?.(undefined);
+        drain();
+    }
+    switchContext(context);
+}
+
+// Calls back once the promise jobs that are queued have run, and those that they queue.
+export function afterDrain(callback: () => void): void {
+    const bound = bindCallback(callback);
+    settled(Promise.resolve(), () => (drainingEntry === visitNumber() ? afterJobs.push(bound) : callback()), () => {});
 }
 
 // Without the counting: for the runtime's own continuations.

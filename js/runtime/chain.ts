@@ -3,13 +3,12 @@
 import { endingWithoutBody } from "./bodiless";
 import { drain, isThenable, settled, settledUnbound } from "./budget";
 import { Context } from "./context";
-import { enterRest } from "./continuation";
 import { beginCall, currentContext, currentRequest, SLOT_MASK, switchContext, visitNumber, type AsyncContext } from "./current";
 import { FETCH_URL, FUNCTIONS, Kind, type AnyFunction, type Handler } from "./exports";
 import { logLine } from "./console";
 import { describeUncaught } from "./error_report";
 import { describe, GatewayError, typeOf } from "./errors";
-import { GUARD_HANDLER } from "./guard";
+import { EARLY_HANDLER, GUARD_HANDLER } from "./guard";
 import { host, Level, Num, Outcome } from "./host";
 import { runPolicyHandler } from "./policy_handlers";
 import type { RouteModules } from "./route_modules";
@@ -31,18 +30,16 @@ export interface Called {
     readonly module: number; // its place among the route's
     readonly name: string;
     readonly isGuard: boolean;
-    readonly stage: number; // in the request phase, no function precedes one of a lower stage
     readonly isScript: boolean; // it gets DGate 2's ctx
     readonly readsBody: boolean; // it may read the upstream's body
     readonly functions: ReadonlyMap<string, AnyFunction>;
-    readonly program: ReadonlyMap<Kind, Handler>; // of its default export's fetch()
+    readonly application: Handler | undefined; // calls its default export's fetch(), unless that is middleware
 }
 
 // A function and the module that it is of.
 export interface Link extends Source {
     readonly module: number;
     readonly call: Handler;
-    readonly isProgram: boolean;
     readonly mustRespond: boolean; // a promise that it returns must resolve to a Response
     around?: readonly Link[]; // the responseModifiers that get its response; undefined: none
 }
@@ -110,7 +107,7 @@ function handlerOf(called: Called, name: string, kind: Kind): Handler | undefine
 
 // A function that responds on the way down has only the earlier modules around it. The target has all others.
 function linkAround(chains: Link[][]): Link[][] {
-    const modifiers = (chains[Kind.ResponseModifier] as Link[]).filter((link) => !link.isProgram);
+    const modifiers = chains[Kind.ResponseModifier] as Link[];
     for (const kind of [Kind.RequestModifier, Kind.FetchUpstream, Kind.RequestHandler, Kind.ErrorHandler]) {
         const isTarget = kind === Kind.RequestHandler || kind === Kind.FetchUpstream;
         for (const link of chains[kind] as Link[]) {
@@ -121,27 +118,23 @@ function linkAround(chains: Link[][]): Link[][] {
     return chains;
 }
 
-// The called modules' functions of each kind, in the order of the calls. Programs follow the
-// requestModifiers of their stage up to the module lastModifierOf(stage).
-export function makeChains(called: readonly Called[], lastModifierOf: (stage: number) => number): Link[][] {
-    const rank = ({ module, isProgram }: Link): number => {
-        const { stage } = called.find((e) => e.module === module) as Called;
-        return 2 * stage + Number(isProgram || module > lastModifierOf(stage));
-    };
+// The called modules' functions of each kind, in the order of the calls.
+export function makeChains(called: readonly Called[]): Link[][] {
     const chains = FUNCTIONS.map((name, kind) => {
         const found: Link[] = [];
         for (const e of called) {
             const verdict = e.isGuard ? Verdict.Guard : e.isScript ? Verdict.Script : Verdict.Module;
-            const add = (call: Handler | undefined, isProgram = false): void => {
-                if (call !== undefined) found.push({ module: e.module, call, verdict, isProgram, mustRespond: isProgram && kind === Kind.RequestHandler });
+            const add = (call: Handler | undefined, mustRespond = false): void => {
+                if (call !== undefined) found.push({ module: e.module, call, verdict, mustRespond });
             };
             add(handlerOf(e, name, kind));
             if (e.isGuard && kind === Kind.RequestModifier) add(handlerOf(e, GUARD_HANDLER, kind));
+            const early = kind === Kind.RequestModifier ? handlerOf(e, EARLY_HANDLER, Kind.RequestHandler) : undefined;
+            if (early !== undefined) add((ctx) => followed(early(ctx), (value) => (isResponse(value) ? value : undefined)));
             const url = kind === Kind.FetchUpstream ? handlerOf(e, FETCH_URL, kind) : undefined;
             if (url !== undefined) add(optionalUrl(url));
-            add(e.program.get(kind), true);
+            if (kind === Kind.RequestHandler) add(e.application, true);
         }
-        if (kind === Kind.RequestModifier) found.sort((a, b) => rank(a) - rank(b));
         if (REVERSED[kind] === true) found.reverse();
         // That there is one only is seen to when the route is put (src/change/validate/modules/change_chain.c).
         return kind === Kind.FetchUpstream ? found.slice(0, 1) : found;
@@ -158,11 +151,6 @@ function contextOf(handle: number, slot: number): Context {
     return (contexts[slot] = new Context(handle));
 }
 
-function inherit(ctx: Context, parent: number): void {
-    const known = contexts[parent & SLOT_MASK];
-    if (known !== undefined && Context.handleOf(known) === parent) Context.inherit(ctx, known);
-}
-
 export function sweepContexts(isAlive: (handle: number) => boolean): void {
     for (let i = 0; i < contexts.length; i++) {
         const ctx = contexts[i];
@@ -173,9 +161,6 @@ export function sweepContexts(isAlive: (handle: number) => boolean): void {
 
 // Leaves one function of a chain for the next, which gets what that one has produced.
 function handOver(kind: Kind, ctx: Context, next: Link): void {
-    if (kind === Kind.RequestModifier) {
-        currentRequest().passages?.at(-1)?.snapshot(); // a program must not see later changes
-    }
     host.enter(Context.handleOf(ctx), next.module);
     Context.handOverRequest(ctx);
     if (kind === Kind.ResponseModifier) Context.handOverResponse(ctx);
@@ -369,8 +354,7 @@ export function run(
     call: number,
     kind: Kind,
     errorText: string | undefined,
-    position?: number, // of a continuation; 0: it runs its whole segment
-    parent?: number, // the handle of the request that it continues
+    parent?: number, // of a continuation: the handle of the request whose values it shares; 0: none
     segment?: number,
 ): Outcome | string {
     beginCall(handle, program.isTracked);
@@ -380,20 +364,13 @@ export function run(
     if (Context.isRetrying(ctx)) Context.restart(ctx);
     if (kind === Kind.ResponseModifier) Context.openUpstream(ctx);
     else Context.discardUpstream(ctx);
-    if (position === 0) {
-        if (host.alive(parent as number)) Context.share(ctx, contextOf(parent as number, (parent as number) & SLOT_MASK));
-        position = undefined;
-    }
+    if (parent !== undefined && parent !== 0 && host.alive(parent)) Context.share(ctx, contextOf(parent, parent & SLOT_MASK));
     const linked = program.segments?.[segment ?? 0] ?? program;
     if (kind === Kind.RequestFinished) {
-        linked.finishers?.next(ctx, errorText as string, position);
+        linked.finishers?.next(ctx, errorText as string);
         return Outcome.Done;
     }
     let chain = linked.chains[kind] as readonly Link[];
-    if (position !== undefined) {
-        inherit(ctx, parent as number);
-        chain = enterRest(handle, position, kind, chain);
-    }
     let error: GatewayError | undefined;
     if (kind === Kind.ErrorHandler) {
         error = new GatewayError(errorText);

@@ -149,12 +149,6 @@ export class Context {
         ctx.#answered = extras.isRetrying = false;
     }
 
-    // A continuation begins with the values of its parent's set().
-    static inherit(ctx: Context, parent: Context): void {
-        const values = parent.#extras?.values;
-        if (values !== undefined) Context.#extrasOf(ctx).values ??= new Map(values);
-    }
-
     // The segments of a route have the same values.
     static share(ctx: Context, outer: Context): void {
         Context.#extrasOf(ctx).values = Context.#extrasOf(outer).values ??= new Map();

@@ -5,8 +5,6 @@ import { GatewayError } from "./errors";
 import { host, Num } from "./host";
 import type { LongNumbers } from "./long_numbers";
 import type { MiddlewareCall } from "./middleware/call";
-import type { Placement } from "./program_handlers";
-import type { ServiceCall } from "./service_call";
 import type { Request } from "./web/request";
 
 export interface Waiting {
@@ -30,10 +28,9 @@ export class RequestState implements AsyncContext {
     declare isEnded: boolean; // set once JavaScript learns of it, which may be never
     declare waiting: Map<number, Waiting> | undefined; // by ticket
     declare call: Promise<unknown> | undefined; // the promise that the running call waits for
-    declare received: Request | undefined; // given to a program in the handler phase
-    declare receiver: Placement | undefined; // of that program
-    declare passages: ServiceCall[] | undefined; // one for each program in the request phase
-    declare middleware: MiddlewareCall | undefined; // a request runs at most one
+    declare received: Request | undefined; // given to an application
+    declare middleware: MiddlewareCall | undefined; // the layer that runs
+    declare untrustedHost: string | undefined; // see own_origin.ts; "": none
     declare waitUntils: number; // unsettled promises of ctx.waitUntil()
     declare abortReason: Error | undefined; // set when the client disconnects
     declare abortListeners: Map<() => void, { readonly aborted: boolean }> | undefined;
@@ -49,8 +46,7 @@ export class RequestState implements AsyncContext {
         this.waiting = undefined;
         this.call = undefined;
         this.received = undefined;
-        this.receiver = undefined;
-        this.passages = undefined;
+        this.untrustedHost = undefined;
         this.middleware = undefined;
         this.waitUntils = 0;
         this.abortReason = undefined;
@@ -64,7 +60,6 @@ export class RequestState implements AsyncContext {
 export interface AsyncContext {
     readonly request: RequestState;
     readonly keepsFetches?: boolean; // of a background timer: its fetches outlive the request
-    readonly serviceCall?: ServiceCall | undefined; // of the running program, unless it is the first of its request
 }
 
 export const SLOT_MASK = 0xffff; // the slot in a handle: src/script/vm/script_vm.c

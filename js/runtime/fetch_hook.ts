@@ -1,6 +1,6 @@
 // Where others step in for the network.
 
-import type { Call } from "./builtins/http";
+import type { Call, FetchOptions } from "./builtins/http";
 import type { Bytes } from "./host";
 import type { Response } from "./web/response";
 
@@ -15,13 +15,13 @@ export interface FakeAnswer {
 type Fake = (url: string, method: string, headers: string[], body: Bytes | undefined) => Promise<FakeAnswer> | undefined;
 
 // undefined: it is no request to the rest of the route.
-export interface ToService {
-    // fetch(request) with the request as it was received.
-    asIs(input: unknown, options: unknown): Promise<Response> | undefined;
+export interface ToRoute {
+    // Gets the arguments before they are read, which needs the context of their request.
+    asIs(input: unknown, options: FetchOptions | null | undefined): Promise<Response> | undefined;
     ask(call: Call): Promise<Response> | undefined;
 }
 
 export const fetchHook: {
     fake?: Fake | undefined; // dgate/tool
-    service?: ToService | undefined; // of programs, once there is one
+    route?: ToRoute | undefined; // of programs, once there is one
 } = {};

@@ -197,7 +197,7 @@ function pairOf(pair: unknown): [name: string, value: unknown] {
 export let receivedHeaders: (handle: number, text: string) => Headers;
 
 // Returns the request that received the headers, or those that they are a copy of. 0: a module made them.
-export let receiverOf: (headers: Headers) => number;
+export let receiverOf: (headers: unknown) => number;
 
 // The entries as iteration gives them, which must not be changed; for the runtime only.
 export let combinedEntries: (headers: Headers) => readonly Entry[];
@@ -308,7 +308,7 @@ export class Headers {
         combinedEntries = (headers) => headers.#combined();
         linesOf = (headers, name) => (#entries in headers ? headers.#withReceived(headers.#entries).filter((e) => e[0] === name).map((e) => e[1]) : []);
         editsOf = (headers) => ({ written: headers.#written ?? NO_NAMES, isRebuilt: headers.#text === undefined });
-        receiverOf = (headers) => headers.#text?.handle ?? 0;
+        receiverOf = (headers) => (typeof headers === "object" && headers !== null && #text in headers ? (headers.#text?.handle ?? 0) : 0);
         dropHeader = (headers, name) => headers.#remove(name);
         mayHaveUnusualName = (headers) => headers.#text?.hasUnusualName() === true || headers.#entries.some((e) => isUnusual(e[0])) || headers.#written?.some(isUnusual) === true;
         mayHaveCharacter = (headers, character) => character.test(headers.#text?.source ?? "") || headers.#entries.some((e) => character.test(e[1]));

@@ -5,7 +5,6 @@ import { drain, isThenable, settled } from "./budget";
 import type { Called, Link } from "./chain";
 import { logLine } from "./console";
 import { Context } from "./context";
-import { runsAt } from "./continuation";
 import { describeAll } from "./error_report";
 import { Kind, REQUEST_FINISHED, type AnyFunction } from "./exports";
 import { host, Level } from "./host";
@@ -52,11 +51,11 @@ export class Finishers {
     }
 
     // Calls the function of the next module, if the request has reached that module.
-    next(ctx: Context, text: string, position: number | undefined): void {
+    next(ctx: Context, text: string): void {
         const progress = this.#progressOf(ctx);
         const called = this.#modules[progress.calls++];
         const [status, bytesReceived, bytesSent, microseconds, reason, code, hasPassed, events, last = null] = JSON.parse(text) as Report;
-        if (called === undefined || (position !== undefined && !runsAt(position, Kind.RequestFinished, called.module))) return;
+        if (called === undefined) return;
         if (!hasPassed && called.module > progress.lastModifier && !progress.handledError.includes(called.module)) return;
         const outcome: Record<string, unknown> = { status, bytesReceived, bytesSent, durationMs: microseconds / 1000, reason, code: code === "" ? null : code };
         if (events) outcome.events = { count: events[0], bytes: events[1], unseen: events[2], firstMs: events[0] > 0 ? events[3] / 1000 : null, last };

@@ -46,7 +46,7 @@ export const enum Num {
     UpstreamBare,
     StrippedLength, // of the path, what the service is not asked with
     RequestWhole,
-    IsProxied,
+    Layer, // the index of the running one
     IsHeld,
 }
 
@@ -196,6 +196,9 @@ export interface Host {
     watchClient(handle: number): void; // a module listens to request.signal
     recall(handle: number): void; // the upstream's response is not waited for any more
     enter(handle: number, module: number): void; // a function of that module of the route comes next
+    enterLayer(handle: number, layer: number): boolean; // the same for the layer before or after the running one; false: not possible
+    failure(handle: number): string | undefined; // its text, if the upstream's response stands for a failure of the service
+    passFailure(handle: number): boolean; // the request fails like its last fetch of the service; false: none has failed
     load(module: number): void; // that module's top-level code comes, or goes on
     // Whether a line is to be given to log(), which then gets it with its place and the objects in it, as JSON. module "": the
     // one that runs.
@@ -317,7 +320,8 @@ export interface Host {
 
     // These also work after the response.
     routeOrigin(handle: number): string;
-    saveContinuation(handle: number, position: number, strippedLength: number, hasHandler: boolean): void;
+    saveContinuation(handle: number, position: number, strippedLength: number, layer: number, isDetached: boolean): void;
+    untrustedOrigin(handle: number): string; // "": that of the request is trusted
     chooseContinuation(handle: number, position: number): void;
     markPartial(handle: number, isUsed: boolean): void;
     describeRoute(handle: number, name: string): string; // JSON

@@ -123,9 +123,9 @@ host.install([
         p.setCode(...code);
     },
 
-    function linkProgram(p: RouteModules, hasService: boolean, handler: string, namespaceEnd: number): number[] | string {
+    function linkProgram(p: RouteModules, hasService: boolean, handler: string, namespaceEnd: number, upstreamEnd: number): number[] | string {
         setCurrent(0);
-        const linked = p.link(hasService, handler, namespaceEnd);
+        const linked = p.link(hasService, handler, namespaceEnd, upstreamEnd);
         drain();
         return linked;
     },

@@ -84,7 +84,6 @@ export function disconnect(): void {
     const reason = (request.abortReason = abortError("the client disconnected"));
     if (request.received !== undefined) snapshotRequest(request.received);
     if (request.call !== undefined) keepUntilSettled(request.handle, request.call);
-    for (const serviceCall of request.passages ?? []) serviceCall.disconnect(reason);
     request.middleware?.disconnect(reason);
     for (const [listener, signal] of request.abortListeners ?? []) if (signal.aborted) listener();
     request.abortListeners = undefined;
@@ -98,7 +97,6 @@ export function end(): void {
     request.isEnded = true;
     request.waiting = undefined;
     for (const w of waiting?.values() ?? []) w.abort?.(reason);
-    for (const serviceCall of request.passages ?? []) serviceCall.abort(reason);
     request.middleware?.abort(reason);
 }
 

@@ -15,7 +15,7 @@ import { Instance, isOurs, setLoader, type Import, type Loader, type Wrapper } f
 import { makeSegments, type Segment } from "./middleware/segments";
 import { parseOptions, withOptions } from "./options";
 import type { PolicyHandler } from "./policy_handlers";
-import { hasHandler, hasModifier, lastModifierOf, programHandlers, type Loaded } from "./program_handlers";
+import { applicationOf, hasHandler, hasModifier, type Loaded } from "./program_handlers";
 import { discard, release, share } from "./shared_instances";
 
 // Names that a module imports, as the compiler has noted them.
@@ -210,14 +210,14 @@ export class RouteModules implements Loader {
 
     // Returns a set of bits, one for each function that there is, followed by the module of each chain's first function,
     // and by whether it has programs and whether it has anything else, and the number of requestFinished functions; or what is wrong.
-    // The number of segments follows, and for each its functions, its middleware plus 1, and whether it has functions that take a ctx.
-    // handler names the only export to link, or is "". The namespace's modules end at namespaceEnd.
-    link(hasService: boolean, handler: string, namespaceEnd: number): number[] | string {
+    // The number of segments follows, and for each its functions, its number of layers, whether the first is a program, and whether it has functions that take a ctx.
+    // handler names the only export to link, or is "". The namespace's modules end at namespaceEnd, and those beside an upstream at upstreamEnd.
+    link(hasService: boolean, handler: string, namespaceEnd: number, upstreamEnd: number): number[] | string {
         const missing = this.#missing();
         if (missing !== undefined) return missing;
         if (this.isTrial) return this.#try();
         setLoader(this);
-        const linked = handler === "" ? this.#linkCalled(hasService, namespaceEnd) : this.#linkHandler(handler);
+        const linked = handler === "" ? this.#linkCalled(hasService, namespaceEnd, upstreamEnd) : this.#linkHandler(handler);
         if (typeof linked !== "string") this.#warnOfMissing();
         this.#wanted = [];
         setLoader(undefined);
@@ -257,7 +257,7 @@ export class RouteModules implements Loader {
         return guardEnd === 0 || module < namespaceEnd ? 0 : 1 + Math.min(module, guardEnd);
     }
 
-    #linkCalled(hasService: boolean, namespaceEnd: number): number[] | string {
+    #linkCalled(hasService: boolean, namespaceEnd: number, upstreamEnd: number): number[] | string {
         const loaded: Loaded[] = [];
         // Of Workers that are bound to each other, only the last one gets requests.
         const unimported = calledOf(this.#instances, (i) => i.imported()).filter((i, at, all) => !all.slice(at + 1).some((later) => later.worker?.reaches(i)));
@@ -290,6 +290,8 @@ export class RouteModules implements Loader {
                 name,
                 isGuard,
                 stage: this.#stageOf(module, namespaceEnd),
+                precedesAll: isGuard || module < namespaceEnd,
+                isBesideUpstream: module < upstreamEnd,
                 isScript,
                 readsBody: readsBody || libraryReads,
                 functions: isGuard ? asGuard(functions) : functions,
@@ -302,12 +304,12 @@ export class RouteModules implements Loader {
             if (entry.assets !== undefined && loaded.some(hasHandler)) return `${label}: a Worker with assets would run before the requestHandler of an earlier module: make that module a guard`;
             loaded.push(entry);
         }
-        const found = loaded.map((e): Called & Loaded => ({ ...e, program: e.fetch === undefined ? new Map() : programHandlers(e, loaded, hasService, e.module < namespaceEnd) }));
-        this.chains = makeChains(found, (stage) => lastModifierOf(loaded, hasService, stage));
+        const found = loaded.map((e): Called & Loaded => ({ ...e, application: applicationOf(e, loaded, hasService) }));
+        this.chains = makeChains(found);
         if (found.some((e) => e.functions.has(REQUEST_FINISHED))) this.finishers = new Finishers(found, this.chains);
-        if (found.some((e) => e.middleware !== undefined)) this.segments = makeSegments(found, (stage) => lastModifierOf(loaded, hasService, stage));
-        const segments = (this.segments ?? []).map((s) => [...describeChains(s.chains, s.finishers), s.middleware + 1, Number(s.hasFunctions)]);
-        const hasPrograms = found.some((e) => e.program.size > 0);
+        if (found.some((e) => (e.middleware ?? e.fetch) !== undefined && e.application === undefined)) this.segments = makeSegments(found, hasService);
+        const segments = (this.segments ?? []).map((s) => [...describeChains(s.chains, s.finishers), s.layers.length, Number(s.layers[0]?.isProgram === true), Number(s.hasFunctions)]);
+        const hasPrograms = found.some((e) => e.fetch !== undefined);
         const hasFunctions = found.some((e) => e.functions.size > Number(e.functions.has(REQUEST_FINISHED)));
         return [...describeChains(this.chains, this.finishers), Number(hasPrograms), Number(hasFunctions), this.finishers?.count ?? 0, segments.length, ...segments.flat()];
     }

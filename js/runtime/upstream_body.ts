@@ -18,7 +18,10 @@ import { byteStream, type Stream } from "./web/streams";
 // the first read.
 export function decodedStream(handle: number, coded: Stream): Stream {
     const decoder = host.decoder(handle, true);
-    if (decoder === undefined) return coded;
+    return decoder === undefined ? coded : decodingStream(decoder, coded);
+}
+
+export function decodingStream(decoder: object, coded: Stream): Stream {
     const source = once(() => coded.getReader() as Source);
     const decoding = new BodyDecoder(decoder, () => source().read().then(chunkOf));
     return byteStream(

@@ -289,26 +289,31 @@ enum script_side { SCRIPT_REQUEST_BODY, SCRIPT_UPSTREAM_BODY, SCRIPT_SIDE_COUNT 
 /* Added to a saved position, it selects the anonymous copy of that continuation. */
 enum { SCRIPT_POSITION_ANONYMOUS = 1 << 30 };
 
-/* Marks the position of a next(): it runs the following segment. The other bits number the call. */
-enum { SCRIPT_POSITION_NEXT = 1 << 29 };
+/* The position of an inner request. That of a further call of next() is its number. */
+enum { SCRIPT_POSITION_INNER = 1 << 29 };
 
-/* The part of a program with middleware that one request runs (js/runtime/middleware/segments.ts). */
+enum { SCRIPT_LAYERS_MAX = 8 };
+
+/* The part of a program with middleware that one request runs (js/runtime/middleware/segments.ts).
+ * Unless it is the last, the segment that starts after its first layer follows it in memory. */
 struct script_segment {
     uint32_t index;
     uint32_t functions;                    /* a bit for each enum script_function */
     uint32_t first[SCRIPT_FUNCTION_COUNT]; /* index of the module whose function is called first */
-    bool has_middleware;    /* as its last requestModifier and only responseModifier */
+    uint32_t layers;  /* its middleware, as the last requestModifier and only responseModifier */
+    bool has_program; /* as its only layer */
     bool has_ctx_functions; /* only these may need a buffered body */
-    bool is_last;           /* otherwise the next segment follows it in memory */
+    bool is_last;
 };
 
-/* Where a program's fetch() continues its route (proxy/request/modules/module_continuation.h). */
+/* Where a subrequest continues its route (proxy/request/modules/module_continuation.h). */
 struct script_continuation {
-    uint32_t position; /* in the chain, as js/runtime/continuation.ts encodes it; 0: its start */
-    uint32_t segment;  /* the index of that chain */
-    double handle;     /* of the run whose values it inherits; 0: none */
-    size_t stripped;   /* script_exchange.stripped, as the program got it */
-    bool has_handler;  /* a requestHandler is left to run */
+    uint32_t position; /* names it among those of its parent; never 0 */
+    uint32_t layer;    /* of the parent's segment, after which it starts */
+    uint32_t segment;  /* the index of its own */
+    double handle;     /* of the run whose values it shares; 0: none */
+    size_t stripped;   /* script_exchange.stripped, as that layer got it */
+    bool is_detached;  /* it may outlive its parent */
     bool hides_caller; /* the client has a caller or uses mTLS, but this fetch is anonymous */
 };
 
@@ -352,6 +357,8 @@ struct script_stream_ops {
     void (*disconnect)(void *user);
     /* Creates the transport of ctx.fetchRoute(), which the run then owns. May return NULL. */
     struct script_routes *(*open_routes)(void *user);
+    /* Returns false if the exchange's headers select a route that the next layer must not skip. */
+    bool (*may_enter_layer)(void *user);
     /* Sets the service of the request and its exchange. Returns false if there is no such one. */
     bool (*choose_service)(void *user, struct str name);
     /* request().pinEndpoint(). Returns false at the arena's limit. */
@@ -471,6 +478,10 @@ struct script_exchange {
     const struct model_service *service; /* NULL: none */
     const struct str *endpoint_urls;     /* the service's endpoints: see endpoint_set.h */
     size_t endpoint_count;
+    /* Returns the host[:port] of the client's URL, or empty if the configuration names it. It gets
+     * host_user. May be NULL. */
+    struct str (*untrusted_host)(const void *user);
+    const void *host_user;
     bool has_held_response;          /* respond or redirect takes the place of the service */
     uint32_t default_timeout_ms;     /* replaces the server's upstream timeouts; 0: not set */
     uint32_t first_event_timeout_ms; /* of an attempt, up to its first watched event; 0: none */
@@ -518,6 +529,10 @@ struct script_exchange {
     unsigned depth;                /* of a subrequest of ctx.fetchRoute(); 0: a client's request */
     const struct script_segment *segment; /* NULL: the program has no middleware */
     double handle;                        /* of the run */
+    uint32_t layer;                       /* the running one of that segment */
+    struct str failure;       /* the upstream's response stands for this failure of the service */
+    bool has_failure;         /* that, or a continuation, has failed */
+    bool passes_failure;      /* a program has not caught it */
     uint32_t chosen_position; /* of the further next() whose response is sent; 0: none */
     bool used_partial; /* a further next() has got a 206 that its module does not just pass on */
     /* The client's conditions that were withheld from the upstream; empty: none. */

@@ -90,6 +90,7 @@ const SEARCHES: Row[] = [
     soak('uploads', 2),
     soak('leaks', 3),
     soak('shared_promises', 3),
+    soak('queues', 3),
     soak('llm', 3),
     soak('cold_starts', 15),
     soak('silent_mirror', 2),

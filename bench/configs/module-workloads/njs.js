@@ -8,6 +8,12 @@ const signer = (r) => (crypto.createHmac('sha256', 'key').update(r.uri).digest('
 const denyFrames = (r) => (r.headersOut['X-Frame-Options'] = 'DENY');
 const removeLength = (r) => delete r.headersOut['Content-Length'];
 
+function setThree(r) {
+    r.headersOut['Referrer-Policy'] = 'no-referrer';
+    r.headersOut['X-Content-Type-Options'] = 'nosniff';
+    denyFrames(r);
+}
+
 async function json(r) {
     const response = await r.subrequest(`/0${r.uri}`);
     const page = JSON.parse(response.responseText);
@@ -40,4 +46,4 @@ function events(r, text, flags) {
     r.sendBuffer(parts.map(editEvent).join(''), { last: flags.last, flush: true });
 }
 
-export default { name, signer, denyFrames, removeLength, json, field, fan, events };
+export default { name, signer, denyFrames, setThree, removeLength, json, field, fan, events };

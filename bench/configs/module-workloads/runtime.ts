@@ -21,8 +21,20 @@ const hmac: Handler = (request) => {
     return request.headers.get("X-Signature") === signature ? fetch(upstreamUrl(request), withUser(request, "ada")) : deny();
 };
 
+const three: Handler = async (request) => {
+    const init = withUser(request, request.headers.get("X-Name")!.toLowerCase());
+    (init.headers as Headers).set("X-Tenant", "acme");
+    (init.headers as Headers).set("X-Region", "eu");
+    const received = await fetch(upstreamUrl(request), init);
+    const response = new Response(received.body, received);
+    response.headers.set("Referrer-Policy", "no-referrer");
+    response.headers.set("X-Content-Type-Options", "nosniff");
+    response.headers.set("X-Frame-Options", "DENY");
+    return response;
+};
+
 const events: Handler = async (request) => new Response(editEvents((await forward(request)).body!), { headers: { "Content-Type": "text/event-stream" } });
 
-const routes: Record<string, Handler> = { up: forward, header: wrap, json: rewrite, field, validate, stream: events, events, store, hmac, fan, hono, html };
+const routes: Record<string, Handler> = { up: forward, header: wrap, three, json: rewrite, field, validate, stream: events, events, store, hmac, fan, hono, html };
 
 export default { fetch: (request: Request) => routes[request.url.split("/")[3]](request) };

@@ -39,7 +39,7 @@ function waitUntil(promise: unknown): void {
         host.keep(handle, -1);
     };
     if (request.received !== undefined) snapshotRequest(request.received);
-    for (const serviceCall of request.passages ?? []) serviceCall.snapshot();
+    request.middleware?.snapshot();
     request.waitUntils++;
     host.keep(handle, 1);
     settled(Promise.resolve(promise), release, (error) => {

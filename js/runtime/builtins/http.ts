@@ -9,6 +9,7 @@ import { addMissing, Headers, type HeadersInit } from "../fields";
 import { dropOverriddenSpellings } from "../header_spellings";
 import { Encoding, host, Redirect, type Bytes } from "../host";
 import { once } from "../once";
+import { isTrustedOrigin, untrustedOriginError } from "../own_origin";
 import { ClientSignal, isLate, keepUntilSettled, lateResult } from "../request_end";
 import { extract, ownerOf, sourceOf, takeContent, type Content } from "../web/body";
 import { givenSignal, isRequest, mayHaveBody, requestIn, requireDuplex, requireMethod, requireRedirect, requireSignal, type Request, type Signal } from "../web/request";
@@ -127,6 +128,10 @@ function start(call: Call, body: Bytes | undefined, upload?: Upload): Promise<Re
         });
         return signal === null ? answered : unlessAborted(answered, signal);
     }
+    if (!isRoute && !isTrustedOrigin(handle, call.url)) {
+        upload?.stop();
+        return Promise.reject(untrustedOriginError(call.url));
+    }
     let head = `${call.method}\n${call.url}`;
     if (call.rawTarget !== undefined) head += ` ${call.rawTarget}`;
     let webSocketId = 0;
@@ -207,15 +212,15 @@ export function send(call: Call): Promise<Response> {
 export function fetch(input?: unknown, options?: FetchOptions | null): Promise<Response> {
     try {
         currentRequest().middleware?.checkFetch(input);
-        const { service } = fetchHook;
+        const { route } = fetchHook;
         const rawTarget = options?.rawTarget;
-        const passed = rawTarget === undefined ? service?.asIs(input, options) : undefined;
+        const passed = rawTarget === undefined ? route?.asIs(input, options) : undefined;
         if (passed !== undefined) return passed;
         const call = describeCall(input, options ?? {});
         throwIfAborted(call.signal);
         if (rawTarget !== undefined) return send({ ...call, rawTarget: requireRawTarget(rawTarget, call.url) });
         if (isLocalUrl(call.url)) return Promise.resolve(locals().fetchLocally(call.url, call.method, call.headers));
-        return service?.ask(call) ?? send(call);
+        return route?.ask(call) ?? send(call);
     } catch (error) {
         return Promise.reject(error as Error);
     }

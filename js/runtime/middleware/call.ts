@@ -1,11 +1,12 @@
-// Middleware call: one request's way through one middleware. The first next() ends the host's request phase, so that the
-// client's own request goes on. The response phase then resolves it. Further calls are subrequests.
+// Middleware call: one request's way through one middleware. Its first next() leads down to the next layer of the segment, or
+// ends the host's request phase, so that the client's own request goes on. The response phase then resolves it. Further calls
+// are subrequests.
 
-import { settled } from "../budget";
-import { throwIfAborted } from "../builtins/http";
+import { afterDrain, drain, settled } from "../budget";
+import { send, throwIfAborted } from "../builtins/http";
 import { logLine } from "../console";
 import { Context } from "../context";
-import { currentContext, currentRequest, switchContext } from "../current";
+import { currentContext, currentRequest, switchContext, type RequestState } from "../current";
 import { describeAll } from "../error_report";
 import { GatewayError, typeOf } from "../errors";
 import type { AnyFunction } from "../exports";
@@ -22,11 +23,29 @@ import { hasReadHeaders, isResponse, type Response } from "../web/response";
 import { isStream } from "../web/streams";
 import { MiddlewareContext } from "./context";
 import { noteFurther, notePassed, noteReplaced } from "./further_responses";
-import { applyToClientRequest, BODY_SENT, chooseFurther, passedOf, sendFurther, type Passed } from "./passed_request";
+import { handOver, restoreCoding } from "./handed_response";
+import { applyToClientRequest, BODY_SENT, furtherCall, passedOf, type Passed } from "./passed_request";
+
+// Middleware, or a program that acts as such.
+export interface Layer {
+    readonly module: Loaded;
+    readonly isProgram: boolean;
+    create(context: Context, outer: MiddlewareCall | undefined): MiddlewareCall;
+}
 
 interface Resolvers<T> {
     resolve(value: T): void;
     reject(reason: unknown): void;
+}
+
+// What the layers of one request have in common.
+interface Shared {
+    layers: readonly Layer[];
+    phase: Resolvers<Response | undefined> | undefined; // while the host waits for next() or the result
+    received: Response | undefined; // in the response phase
+    further: (Response | undefined)[] | undefined; // the responses of the other calls
+    url: string | undefined; // of the last first call; undefined: the request's
+    strippedLength: number | undefined; // before that call changed the path
 }
 
 const enum Phase {
@@ -34,6 +53,7 @@ const enum Phase {
     Reading, // next() reads the body that it will send
     Upstream,
     Response,
+    Abandoned, // it has failed, or an outer layer has stopped waiting for it
 }
 
 // The host drops these with the body that they describe, unless a module sets them.
@@ -56,82 +76,243 @@ function passesOn(result: Response, response: Response | undefined): boolean {
 }
 
 export class MiddlewareCall {
-    readonly #state = currentRequest();
-    readonly #request: Request;
+    protected readonly state: RequestState = currentRequest(); // its member middleware is the layer that runs
+    protected readonly context: Context;
+    protected readonly module: Loaded;
+    protected readonly request: Request;
+    readonly #outer: MiddlewareCall | undefined;
+    readonly #index: number; // among the layers
+    readonly #shared: Shared;
     readonly #body: unknown; // the client's; null: none
     #running: Promise<unknown> | undefined; // the middleware's result
-    #hasResult = false;
+    #outcome: (() => void) | undefined; // acts on that result, once it is there
     #phase = Phase.Request;
     #isBodySent = false; // by the host, which has not kept it
-    #requestPhase: Resolvers<Response | undefined> | undefined; // while the host waits for next() or the result
-    #first: Resolvers<Response> | undefined; // the next() that waits for the response phase
-    #url: string | undefined; // of that call; undefined: the request's
-    #strippedLength: number | undefined; // before that call changed the path
-    #further: (Response | undefined)[] | undefined; // the responses of the other calls
+    #isPlain = false; // the first next() has changed only headers, and has no signal
+    #hasFurther = false;
+    #first: Resolvers<Response> | undefined; // the next() that waits for its response
 
-    private constructor() {
-        this.#request = requestOf(this.#state.handle);
-        this.#body = peekContent(this.#request);
+    constructor(context: Context, module: Loaded, outer: MiddlewareCall | undefined) {
+        this.context = context;
+        this.module = module;
+        this.request = requestOf(this.state.handle);
+        this.#outer = outer;
+        this.#index = outer === undefined ? 0 : outer.#index + 1;
+        this.#shared = outer === undefined ? { layers: [], phase: undefined, received: undefined, further: undefined, url: undefined, strippedLength: undefined } : outer.#shared;
+        this.#body = peekContent(this.request);
     }
 
-    // The request phase. Gives the middleware's Response, or undefined to let the request go on.
-    static begin(context: Context, module: Loaded): unknown {
-        const call = new MiddlewareCall();
-        const ctx = new MiddlewareContext(context, module, call.#request);
-        call.#state.middleware = call;
-        call.#run(module, ctx, module.middleware as AnyFunction);
-        if (call.#phase === Phase.Upstream) return undefined;
-        return new Promise((resolve, reject) => (call.#requestPhase = { resolve, reject }));
+    // The request phase. Gives the Response of the layers, or undefined to let the request go on.
+    static down(context: Context, layers: readonly Layer[]): unknown {
+        const call = (layers[0] as Layer).create(context, undefined);
+        const shared = call.#shared;
+        shared.layers = layers;
+        // Promise jobs may end the phase while a layer starts.
+        const phase = new Promise<Response | undefined>((resolve, reject) => (shared.phase = { resolve, reject }));
+        call.#start();
+        return shared.phase === undefined && (call.state.middleware as MiddlewareCall).#phase === Phase.Upstream ? undefined : phase;
     }
 
-    // The response phase.
-    static resume(context: Context): unknown {
-        const call = currentRequest().middleware as MiddlewareCall;
-        const response = responseOf(call.#state.handle, call.#url ?? call.#request.url, Upstream.contentOf(context.upstream() as Upstream));
-        call.#phase = Phase.Response;
-        call.#first?.resolve(response);
-        call.#first = undefined;
-        return call.#running?.then((value) => call.#respond(context, response, requireResponse(value)));
+    // The response phase. It comes again for the outer layers if an inner one fails.
+    static up(context: Context): unknown {
+        const state = currentRequest();
+        let call = state.middleware as MiddlewareCall;
+        const shared = call.#shared;
+        if (call.#index > 0 && host.number(state.handle, Num.Layer) < call.#index) {
+            call = call.#abandon(host.number(state.handle, Num.Layer));
+            Context.discardUpstream(context);
+            Context.openUpstream(context);
+        }
+        while (call.#phase === Phase.Abandoned && call.#return()) call = call.#outer as MiddlewareCall;
+        const response = (shared.received = responseOf(state.handle, shared.url ?? call.request.url, Upstream.contentOf(context.upstream() as Upstream)));
+        return new Promise((resolve, reject) => {
+            shared.phase = { resolve, reject };
+            call.#receive(response);
+        });
     }
 
-    #run(module: Loaded, ctx: MiddlewareContext, handler: AnyFunction): void {
+    protected makeContext(): ExecutionContext {
+        return new MiddlewareContext(this.context, this.module, this.request);
+    }
+
+    protected invoke(ctx: ExecutionContext): unknown {
+        const handler = this.module.middleware as AnyFunction;
+        return handler(this.request, (input: unknown, more: unknown) => this.next(input, more), ctx);
+    }
+
+    protected get label(): string {
+        return "middleware";
+    }
+
+    #start(): void {
+        const ctx = this.makeContext();
+        this.state.middleware = this;
+        this.run(() => this.invoke(ctx), ctx);
+    }
+
+    // Makes the result of work that of the middleware.
+    protected run(work: () => unknown, ctx?: ExecutionContext): void {
+        this.#outcome = this.#running = undefined;
+        let running: Promise<unknown>;
         try {
-            this.#running = Promise.resolve(handler(this.#request, (input: unknown, more: unknown) => this.#next(input, more), ctx));
+            running = Promise.resolve(work());
         } catch (error) {
-            this.#running = Promise.reject(error as Error);
+            running = Promise.reject(error as Error);
         }
         const onError = (error: unknown): void => {
-            const isUntouched = this.#phase === Phase.Request && this.#further === undefined && !this.#request.bodyUsed && !this.#hasEnded;
-            if (module.isGuard || !ExecutionContext.passesThrough(ctx) || !isUntouched || handler !== module.middleware) return this.#onResult();
-            logLine(Level.Error, module.name, `middleware failed, passing the request through: ${describeAll(error)}`, error);
-            this.#run(module, ctx, () => this.#next(undefined, undefined));
+            const isUntouched = this.#phase === Phase.Request && !this.#hasFurther && !this.request.bodyUsed && !this.hasEnded;
+            if (ctx === undefined || this.module.isGuard || !ExecutionContext.passesThrough(ctx) || !isUntouched) return this.#onResult(() => this.fail(error));
+            logLine(Level.Error, this.module.name, `${this.label} failed, passing the request through: ${describeAll(error)}`, error);
+            this.run(() => this.next(undefined, undefined));
         };
-        settled(this.#running, () => this.#onResult(), onError);
+        settled((this.#running = running), (value) => this.#onResult(() => this.conclude(value)), onError);
+        if (this.#phase === Phase.Upstream) this.#descend();
     }
 
-    #onResult(): void {
-        this.#hasResult = true;
-        if (this.#phase === Phase.Response) return;
-        if (this.#phase === Phase.Upstream) return this.#cancelFirst(endedError());
-        const { resolve, reject } = this.#requestPhase as Resolvers<Response>;
-        this.#running?.then((value) => resolve(this.#choose(requireResponse(value)))).catch(reject);
+    #nextLayer(): Layer | undefined {
+        return this.#isPlain ? this.#shared.layers[this.#index + 1] : undefined;
+    }
+
+    // A layer that has timers or fetches of its own must be able to act while the rest runs, so the rest gets its own request.
+    #descend(): void {
+        const next = this.#nextLayer();
+        if (next !== undefined) drain(); // a limit that terminates the next layer would drop this one's promise jobs
+        if (this.#phase !== Phase.Upstream) return;
+        const isShared = next !== undefined && !this.hasResult && !this.hasEnded && !this.state.waiting?.size;
+        try {
+            if (isShared) void this.request.headers; // they load lazily, and must not show the next layer's changes
+            if (isShared && host.enterLayer(this.state.handle, this.#index + 1)) next.create(this.context, this).#start();
+            else this.leave();
+        } catch (error) {
+            this.fail(error);
+        }
+    }
+
+    #onResult(outcome: () => void): void {
+        this.#outcome = outcome;
+        if (this.#phase === Phase.Abandoned) return;
+        if (this.#phase !== Phase.Upstream) return this.#finish();
+        const active = this.state.middleware as MiddlewareCall;
+        if (active === this || this.#shared.phase === undefined) {
+            for (let inner = active; inner !== this; inner = inner.#outer as MiddlewareCall) inner.#stop();
+            return this.#cancelFirst(endedError());
+        }
+        for (let inner = active; inner !== this; inner = inner.#outer as MiddlewareCall) {
+            inner.#stop();
+            if (!inner.#return()) return;
+        }
+        this.#rejectFirst(endedError());
+        this.#phase = Phase.Response;
+        this.#finish();
+    }
+
+    #stop(): void {
+        this.#phase = Phase.Abandoned;
+        this.#rejectFirst(endedError());
+    }
+
+    // Gives up the layers after the one with that index, and returns that one.
+    #abandon(index: number): MiddlewareCall {
+        if (this.#index === index) return (this.state.middleware = this);
+        this.#stop();
+        return (this.#outer as MiddlewareCall).#abandon(index);
+    }
+
+    // Makes the outer layer the running one. Returns false if a limit has ended this one meanwhile.
+    #return(): boolean {
+        if (this.hasEnded || !host.enterLayer(this.state.handle, this.#index - 1)) return false;
+        this.state.middleware = this.#outer;
+        return true;
+    }
+
+    #receive(response: Response): void {
+        const failure = this.failureOf(response);
+        this.#phase = Phase.Response;
+        if (failure === undefined) this.#first?.resolve(response);
+        else this.#first?.reject(failure);
+        this.#first = undefined;
+        if (this.hasResult) this.#finish();
+    }
+
+    // Returns the error with which next() rejects instead of giving that response, if any.
+    protected failureOf(_response: Response): unknown {
+        return undefined;
+    }
+
+    #finish(): void {
+        try {
+            this.#outcome?.();
+        } catch (error) {
+            this.fail(error);
+        }
+    }
+
+    protected conclude(value: unknown): void {
+        this.respond(requireResponse(value));
+    }
+
+    // The host makes the failure a response, which the outer layers then get.
+    protected fail(error: unknown): void {
+        this.#takePhase()?.reject(error);
+    }
+
+    // Ends the host's phase without a Response.
+    protected leave(): void {
+        this.#takePhase()?.resolve(undefined);
+    }
+
+    #takePhase(): Resolvers<Response | undefined> | undefined {
+        const { phase } = this.#shared;
+        this.#shared.phase = undefined;
+        return phase;
+    }
+
+    protected respond(result: Response): void {
+        const { received, further } = this.#shared;
+        const outer = this.#outer;
+        if (outer !== undefined) {
+            const isReceived = passesOn(result, received) || further?.some((response) => passesOn(result, response)) === true;
+            const handed = isReceived ? result : handOver(result, received);
+            if (this.#return()) outer.#receive(handed);
+            return;
+        }
+        const sent = this.#shared.layers.length > 1 ? restoreCoding(result) : result;
+        if (received === undefined) {
+            const chosen = this.#choose(sent);
+            return this.#takePhase()?.resolve(chosen);
+        }
+        this.#respond(this.context, received, sent);
+        this.leave();
     }
 
     // The host then begins the response phase without an upstream.
     #cancelFirst(reason: unknown): void {
         if (this.#first === undefined) return;
-        this.abort(reason);
-        if (!this.#hasEnded) host.recall(this.#state.handle);
+        this.#rejectFirst(reason);
+        if (!this.hasEnded) host.recall(this.state.handle);
     }
 
-    get #hasEnded(): boolean {
-        return this.#state.isEnded || this.#state.abortReason !== undefined;
+    #rejectFirst(reason: unknown): void {
+        this.#first?.reject(reason);
+        this.#first = undefined;
+    }
+
+    protected get hasResult(): boolean {
+        return this.#outcome !== undefined;
+    }
+
+    protected get hasEnded(): boolean {
+        return this.state.isEnded || this.state.abortReason !== undefined;
+    }
+
+    protected get mayPassFirst(): boolean {
+        return this.#phase === Phase.Request && !this.hasEnded;
     }
 
     // A queue may call next() while the code of another request runs.
-    #asOwner<T>(work: () => T): T {
+    protected asOwner<T>(work: () => T): T {
         const outer = currentContext();
-        if (outer.request !== this.#state) switchContext(this.#state);
+        if (outer.request !== this.state) switchContext(this.state);
         try {
             return work();
         } finally {
@@ -139,103 +320,130 @@ export class MiddlewareCall {
         }
     }
 
-    #next(input: unknown, more: unknown): Promise<Response> {
+    protected next(input: unknown, more: unknown): Promise<Response> {
         try {
             if (more !== undefined) throw new TypeError("next() takes one argument: write next(new Request(request, options))");
-            return this.#asOwner(() => (this.#hasEnded ? lateResult() : this.#pass(passedOf(input, this.#request))));
+            const isLeft = this.#phase === Phase.Abandoned || (this.#outer !== undefined && this.hasResult);
+            return this.asOwner(() => (this.hasEnded || isLeft ? lateResult() : this.pass(passedOf(input, this.request))));
         } catch (error) {
             return Promise.reject(error as Error);
         }
     }
 
-    #pass(passed: Passed): Promise<Response> {
+    protected pass(passed: Passed): Promise<Response> {
         throwIfAborted(passed.signal);
+        if (this.#phase === Phase.Request && this.state.abortReason !== undefined) throw this.state.abortReason;
         const hasClientBody = passed.body !== null && ReceivedBody.untouched(passed.body) === this.#body;
         if (hasClientBody && this.#isBodySent) throw new TypeError(BODY_SENT);
         // The client's request cannot go on without its unread body, which a later call may need.
         const leavesBody = this.#body !== null && !hasClientBody && !isStream(passed.body) && ReceivedBody.untouched(this.#body) !== undefined;
-        const changesHead = (passed.request.method === "HEAD") !== (this.#request.method === "HEAD");
+        const changesHead = (passed.request.method === "HEAD") !== (this.request.method === "HEAD");
         this.#isBodySent ||= hasClientBody;
-        return this.#phase !== Phase.Request || this.#hasResult || leavesBody || changesHead ? this.#passFurther(passed) : this.#passFirst(passed);
+        if (!this.mayPassFirst || this.hasResult || leavesBody || changesHead) return this.trackFurther((number) => this.sendFurther(passed, number));
+        const keepsLine = passed.url === undefined || (passed.url === this.request.url && passed.request.method === this.request.method);
+        this.#isPlain = keepsLine && passed.signal === null && (hasClientBody || (passed.body === null && this.#body === null));
+        return this.#passFirst(passed);
     }
 
-    #stripped(): number {
-        return (this.#strippedLength ??= host.number(this.#state.handle, Num.StrippedLength));
+    protected stripped(): number {
+        return (this.#shared.strippedLength ??= host.number(this.state.handle, Num.StrippedLength));
     }
 
     #passFirst(passed: Passed): Promise<Response> {
         this.#phase = Phase.Reading; // also if the host rejects a part, and keeps the others
-        this.#url = passed.url;
-        if (passed.url !== undefined) this.#stripped();
-        const reading = applyToClientRequest(this.#state.handle, passed, this.#request);
+        if (passed.url !== undefined) {
+            this.#shared.url = passed.url;
+            this.stripped();
+            for (let outer = this.#outer; outer !== undefined; outer = outer.#outer) void outer.request.url;
+        }
+        const reading = applyToClientRequest(this.state.handle, passed, this.request);
         return reading === undefined ? this.#proceed(passed) : reading.then(() => this.#proceed(passed));
     }
 
+    // The next layer starts only after this one has returned, so that a limit terminates just one of them.
     #proceed({ signal }: Passed): Promise<Response> {
-        if (this.#hasResult || this.#hasEnded) throw endedError();
+        if (this.hasResult || this.hasEnded || this.#phase === Phase.Abandoned) throw endedError();
         throwIfAborted(signal);
-        signal?.addEventListener("abort", () => this.#asOwner(() => this.#cancelFirst(signal.reason)));
+        signal?.addEventListener("abort", () => this.asOwner(() => this.#cancelFirst(signal.reason)));
         this.#phase = Phase.Upstream;
-        this.#requestPhase?.resolve(undefined);
+        if (this.#running !== undefined) {
+            if (this.#nextLayer() === undefined) this.leave();
+            else afterDrain(() => this.#descend());
+        }
         return new Promise((resolve, reject) => (this.#first = { resolve, reject }));
     }
 
-    #passFurther(passed: Passed): Promise<Response> {
-        const further = (this.#further ??= []);
+    // number counts the further calls of the request, from 1.
+    protected trackFurther(begin: (number: number) => Promise<Response>): Promise<Response> {
+        const further = (this.#shared.further ??= []);
         const number = further.push(undefined);
-        return sendFurther(this.#state.handle, passed, this.#request, number, this.#stripped()).then((response) => (further[number - 1] = noteFurther(this.#state.handle, response)));
+        this.#hasFurther = true;
+        return begin(number).then((response) => (further[number - 1] = noteFurther(this.state.handle, response)));
+    }
+
+    protected sendFurther(passed: Passed, number: number): Promise<Response> {
+        const { handle } = this.state;
+        const call = furtherCall(handle, passed, this.request);
+        host.saveContinuation(handle, number, this.stripped(), this.#index, false);
+        return send({ ...call, routeOf: handle, position: number });
     }
 
     // Tells the host whose trailers the result has, and cancels the responses that it certainly does not use.
     #choose(result: Response, first?: Response): Response {
-        const further = this.#further;
-        if (further === undefined || this.#hasEnded) return result;
+        const { further } = this.#shared;
+        if (further === undefined || this.hasEnded) return result;
         const isSource = (response: Response | undefined): boolean => passesOn(result, response);
         const isTouched = (response: Response | undefined): boolean => response !== undefined && (response.bodyUsed || isStream(peekContent(response)));
         const isPassed = isSource(first) || further.some(isSource);
-        if (isPassed) notePassed(this.#state.handle, further);
-        else noteReplaced(this.#request, further, result);
+        if (isPassed) notePassed(this.state.handle, further);
+        else noteReplaced(this.request, further, result);
         const index = further.findLastIndex(isPassed ? isSource : isTouched);
-        if (index >= 0) chooseFurther(this.#state.handle, index + 1);
-        if (isPassed) for (const response of further) if (!isSource(response) && !isTouched(response)) void response?.body?.cancel();
+        if (index >= 0) host.chooseContinuation(this.state.handle, index + 1);
+        if (isPassed && this.state.waitUntils === 0) for (const response of further) if (!isSource(response) && !isTouched(response)) void response?.body?.cancel();
         return result;
     }
 
     #respond(context: Context, first: Response, result: Response): undefined {
-        if (this.#hasEnded) return;
+        if (this.hasEnded) return;
         this.#choose(result, first);
         if (result === first && hasHostBody(first)) {
-            if (hasReadHeaders(first)) sendEdits(first.headers, this.#state.handle, Side.Upstream);
-            else if (this.#state.waitUntils > 0) void first.headers; // that work may read them after the host has released them
+            if (hasReadHeaders(first)) sendEdits(first.headers, this.state.handle, Side.Upstream);
+            else if (this.state.waitUntils > 0) void first.headers; // that work may read them after the host has released them
             return;
         }
         void first.headers; // they load lazily, and are about to be replaced
         // As an edit of the first response, it would lose the ETag or Content-Range that both have.
-        if (result.status >= 200 && this.#further?.some((response) => passesOn(result, response)) === true) return void Context.respond(context, result);
-        const dropsLength = this.#request.method === "HEAD" && hasBody(result);
+        if (result.status >= 200 && this.#shared.further?.some((response) => passesOn(result, response)) === true) return void Context.respond(context, result);
+        const dropsLength = this.request.method === "HEAD" && hasBody(result);
         const upstream = context.upstream() as Upstream;
         const hasSameBytes = result === first && !upstream.headers.has("content-encoding"); // it was only cloned
-        Context.replaceUpstream(context, result, this.#request.method === "HEAD");
+        Context.replaceUpstream(context, result, this.request.method === "HEAD");
         if (hasSameBytes) for (const name of BODY_HEADERS) if (first.headers.has(name)) upstream.headers.set(name, first.headers.get(name));
         if (dropsLength) upstream.writeBody("");
     }
 
     // fetch() is only the network, where the incoming request would come back to this route.
     checkFetch(input: unknown): void {
-        const request = this.#request;
-        if (input === request || (isRequest(input) && ownerOf(input) === this.#state.handle && input.url === request.url && input.method === request.method))
+        const { request } = this;
+        if (input === request || (isRequest(input) && ownerOf(input) === this.state.handle && input.url === request.url && input.method === request.method))
             throw new TypeError("middleware cannot fetch() its own request: call next(request) to continue the route");
+    }
+
+    // Copies what the layers need after the host has released the request.
+    snapshot(): void {
+        snapshotRequest(this.request);
+        this.#outer?.snapshot();
     }
 
     // The response will not come.
     abort(reason: unknown): void {
-        this.#first?.reject(reason);
-        this.#first = undefined;
+        this.#rejectFirst(reason);
+        this.#outer?.abort(reason);
     }
 
     disconnect(reason: Error): void {
-        snapshotRequest(this.#request);
-        if (this.#running !== undefined) keepUntilSettled(this.#state.handle, this.#running);
+        this.snapshot();
+        for (let call: MiddlewareCall | undefined = this; call !== undefined; call = call.#outer) if (call.#running !== undefined) keepUntilSettled(this.state.handle, call.#running);
         this.abort(reason);
     }
 }

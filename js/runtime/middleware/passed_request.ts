@@ -1,29 +1,26 @@
 // The request that middleware passes to next(), and the two ways in which it reaches the host.
 
-import { send } from "../builtins/http";
+import type { Call } from "../builtins/http";
 import { fetchUrl } from "../fetch_url";
 import { editsOf, Fields, Headers, sendEdits } from "../fields";
 import { forwardBody, forwardHeaders, forwardLine, GATEWAY_HEADERS, hasOriginOf, originOf } from "../forward";
 import { dropOverriddenSpellings } from "../header_spellings";
-import { host, Redirect, Side } from "../host";
+import { Redirect, Side } from "../host";
 import { ClientSignal } from "../request_end";
-import { takeContent, type Content } from "../web/body";
+import { takeContent } from "../web/body";
 import { isInstance } from "../web/load";
 import { givenSignal, hasReadHeaders, requestIn, type Request, type Signal } from "../web/request";
-import type { Response } from "../web/response";
-import type { Stream } from "../web/streams";
 import { partOf } from "../web/url_parts";
 
 export interface Passed {
-    readonly request: Request; // has the method and headers
+    readonly request: Pick<Request, "method" | "headers">;
     readonly url: string | undefined; // undefined: the incoming request's
-    readonly body: Content | Stream;
+    readonly body: Call["body"];
     readonly signal: Signal | null;
+    readonly redirect?: Redirect;
 }
 
 export const BODY_SENT = "the request body was already read or sent: pass request.clone() to its first use";
-
-const NEXT = 1 << 29; // SCRIPT_POSITION_NEXT
 
 function urlOf(input: unknown, incoming: Request): string {
     if (typeof input === "string" && input.startsWith("/")) {
@@ -46,7 +43,7 @@ export function passedOf(input: unknown, incoming: Request): Passed {
     return { request, url, body: takeContent(request), signal: signal instanceof ClientSignal ? null : signal };
 }
 
-function headersToSend(handle: number, request: Request): Headers {
+function headersToSend(handle: number, request: Passed["request"]): Headers {
     const headers = new Headers(request.headers);
     dropOverriddenSpellings(headers, handle);
     return headers;
@@ -56,7 +53,7 @@ function headersToSend(handle: number, request: Request): Headers {
 export function applyToClientRequest(handle: number, { request, url, body }: Passed, incoming: Request): Promise<void> | undefined {
     if (url !== undefined) forwardLine(handle, request.method, url);
     if (request === incoming) {
-        if (hasReadHeaders(request)) sendEdits(request.headers, handle, Side.Request);
+        if (hasReadHeaders(incoming)) sendEdits(request.headers, handle, Side.Request);
         return body === null ? undefined : forwardBody(handle, body);
     }
     void incoming.headers; // a further call needs them as they came
@@ -66,16 +63,10 @@ export function applyToClientRequest(handle: number, { request, url, body }: Pas
     return forwardBody(handle, body);
 }
 
-// Sends it as a subrequest. number counts those of this middleware, from 1.
-export function sendFurther(handle: number, { request, url, body, signal }: Passed, incoming: Request, number: number, strippedLength: number): Promise<Response> {
+// Describes it as a subrequest.
+export function furtherCall(handle: number, { request, url, body, signal, redirect }: Passed, incoming: Request): Call {
     const headers = headersToSend(handle, request);
     const { written } = editsOf(headers);
     for (const [name, value] of incoming.headers) if (GATEWAY_HEADERS.test(name) && !headers.has(name) && !written.includes(name)) headers.append(name, value);
-    host.saveContinuation(handle, NEXT | number, strippedLength, true);
-    return send({ url: url ?? incoming.url, method: request.method, headers, body, signal, redirect: Redirect.Manual, owner: handle, routeOf: handle, position: NEXT | number });
-}
-
-// The client gets the trailers of that subrequest.
-export function chooseFurther(handle: number, number: number): void {
-    host.chooseContinuation(handle, NEXT | number);
+    return { url: url ?? incoming.url, method: request.method, headers, body, signal, redirect: redirect === Redirect.Error ? redirect : Redirect.Manual, owner: handle };
 }

@@ -1,66 +1,121 @@
-// Segments: middleware cuts a route's modules into parts. One request runs one segment, and the next segment is its upstream
-// (src/proxy/request/modules/module_next.h).
+// Segments: a route's modules, cut where handlers and middleware meet. One request runs one segment, and the next segment is
+// its upstream (src/proxy/request/modules/module_next.h).
 
 import { makeChains, type Called, type Link } from "../chain";
 import { FETCH_URL, Kind, REQUEST_FINISHED, type AnyFunction, type Handler } from "../exports";
 import { Finishers } from "../finished";
-import type { Loaded } from "../program_handlers";
+import { EARLY_HANDLER, GUARD_HANDLER } from "../guard";
+import { hasHandler, hasModifier, isLlmOrMcp, isPolicy, precedesTarget, type Loaded } from "../program_handlers";
 import { Verdict } from "../verdict";
-import { MiddlewareCall } from "./call";
+import { MiddlewareCall, type Layer } from "./call";
+import { programLayer } from "./program";
+
+const LAYERS_MAX = 8; // SCRIPT_LAYERS_MAX
 
 export interface Segment {
     readonly chains: Link[][];
     readonly finishers: Finishers | undefined; // undefined: no module has requestFinished
-    readonly middleware: number; // the module that ends it; -1: none
+    readonly layers: readonly Layer[]; // they follow its handlers
     readonly hasFunctions: boolean; // that take a ctx
 }
 
 type Entry = Called & Loaded;
 
+// Handlers, and the middleware that follows them.
+interface Group {
+    readonly handlers: Entry[];
+    readonly layers: Layer[];
+}
+
 // These choose or make the response, so they follow all middleware, wherever their module is listed.
 const isResponder = (name: string): boolean => name === "requestHandler" || name === "fetchUpstream" || name === FETCH_URL;
-const isApplication = (e: Entry): boolean => !e.program.has(Kind.ResponseModifier);
-const seesResponse = (e: Entry): boolean => e.functions.has("responseModifier") || !isApplication(e);
+const isModifier = (name: string): boolean => name === "requestModifier" || name === GUARD_HANDLER || name === REQUEST_FINISHED;
+const isLayer = (step: Entry | Layer): step is Layer => "isProgram" in step;
+const isProgramLayer = (e: Entry): boolean => e.fetch !== undefined && e.application === undefined;
 
-function groupsOf(all: readonly Entry[]): Entry[][] {
-    const groups: Entry[][] = [];
-    let group: Entry[] = [];
-    const close = (): void => {
-        groups.push(group);
-        group = [];
-    };
-    for (const e of all) {
-        if (e.middleware !== undefined && group.some(seesResponse)) close();
-        group.push(e);
-        if (e.middleware !== undefined) close();
+function only(e: Entry, keeps: (name: string) => boolean, application?: Handler): Entry {
+    return { ...e, functions: new Map([...e.functions].filter(([name]) => keeps(name))), application };
+}
+
+// Without a service, a program may make the responses itself, so whatever may reject a request precedes it: the later
+// requestModifiers of its stage, and earlier requestHandlers. Takes those out of entries.
+function takeChecks(entries: Entry[], at: number): Entry[] {
+    const { stage, precedesAll } = entries[at] as Entry;
+    const checks: Entry[] = [];
+    for (let i = at + 1; i < entries.length; i++) {
+        const e = entries[i] as Entry;
+        if (e.stage !== stage || e.middleware !== undefined) break;
+        if (!hasModifier(e) || isLlmOrMcp(e)) continue;
+        checks.push(only(e, isModifier));
+        entries[i] = only(e, (name) => !isModifier(name), e.application);
     }
-    close();
-    return groups;
+    for (let i = 0; i <= at && !precedesAll; i++) {
+        const e = entries[i] as Entry;
+        if (!hasHandler(e)) continue;
+        checks.push({ ...e, functions: new Map([[EARLY_HANDLER, e.functions.get("requestHandler") as AnyFunction]]), application: undefined });
+        entries[i] = only(e, (name) => name !== "requestHandler");
+    }
+    return checks;
 }
 
-// Returns what a module runs in its own segment or a later one. An errorHandler runs where the failure is.
-function partOf(e: Entry, isOwn: boolean, isLast: boolean): Called {
-    const runs = ([name]: [string, AnyFunction]): boolean => name === "errorHandler" || (isResponder(name) ? isLast : isOwn);
-    return { ...e, functions: new Map([...e.functions].filter(runs)), program: (isApplication(e) ? isLast : isOwn) ? e.program : new Map() };
+// Returns the handlers and layers in the order of a request. The handlers of a module precede its own layer.
+function stepsOf(all: readonly Entry[], hasService: boolean): (Entry | Layer)[] {
+    const entries = all.slice();
+    const checks = all.map((e, at) => (isProgramLayer(e) && !hasService ? takeChecks(entries, at) : []));
+    return entries.flatMap((e, at) => {
+        const steps: (Entry | Layer)[] = [e, ...(checks[at] as Entry[])].filter((part) => part.functions.size > 0 || part.application !== undefined);
+        if (e.middleware !== undefined) steps.push({ module: e, isProgram: false, create: (context, outer) => new MiddlewareCall(context, e, outer) });
+        if (!isProgramLayer(e)) return steps;
+        const later = all.slice(at + 1);
+        const isCheck = (other: Entry): boolean => hasHandler(other) || other.fetch !== undefined || (hasModifier(other) && !isPolicy(other) && other.stage !== e.stage);
+        const needsCaller = later.some((other) => other.isGuard || isLlmOrMcp(other) || other.middleware !== undefined || (!hasService && isCheck(other)));
+        return [...steps, programLayer(e, { hasService, precedesTarget: precedesTarget(e, all, hasService), needsCaller, precedesModule: !later.every(isPolicy) })];
+    });
 }
 
-function addMiddleware(chains: Link[][], e: Entry): void {
-    const link = (call: Handler): Link => ({ module: e.module, call, verdict: Verdict.Module, isProgram: false, mustRespond: false });
-    chains[Kind.RequestModifier]?.push(link((ctx) => MiddlewareCall.begin(ctx, e)));
-    chains[Kind.ResponseModifier]?.push(link(MiddlewareCall.resume));
+// A program is found through its request, so it shares none. An errorHandler needs a request that ends with the failure.
+function groupsOf(steps: readonly (Entry | Layer)[]): Group[] {
+    let group: Group = { handlers: [], layers: [] };
+    const groups = [group];
+    let hasErrorHandler = false;
+    for (const step of steps) {
+        const last = group.layers.at(-1);
+        const isShared = isLayer(step) && !step.isProgram && last?.isProgram === false && !hasErrorHandler && group.layers.length < LAYERS_MAX;
+        const isCut = last === undefined ? (isLayer(step) || step.middleware !== undefined) && group.handlers.some((e) => e.functions.has("responseModifier")) : !isShared;
+        if (isCut) groups.push((group = { handlers: [], layers: [] }));
+        if (isLayer(step)) group.layers.push(step);
+        else group.handlers.push(step);
+        hasErrorHandler ||= !isLayer(step) && step.functions.has("errorHandler");
+    }
+    return group.layers.length > 0 ? [...groups, { handlers: [], layers: [] }] : groups;
 }
 
-export function makeSegments(all: readonly Entry[], lastModifierOf: (stage: number) => number): Segment[] {
-    return groupsOf(all).map((group, index, groups) => {
-        const called = groups.slice(0, index + 1).flat().map((e) => partOf(e, group.includes(e), index === groups.length - 1));
-        const chains = makeChains(called, lastModifierOf);
-        const last = group.find((e) => e.middleware !== undefined);
-        if (last !== undefined) addMiddleware(chains, last);
-        return {
-            chains,
-            finishers: called.some((e) => e.functions.has(REQUEST_FINISHED)) ? new Finishers(called, chains) : undefined,
-            middleware: last?.module ?? -1,
-            hasFunctions: called.some((e) => e.functions.size > Number(e.functions.has(REQUEST_FINISHED))),
-        };
+function makeSegment(called: readonly Called[], layers: readonly Layer[]): Segment {
+    const chains = makeChains(called);
+    const module = layers[0]?.module.module;
+    if (module !== undefined) {
+        const link = (call: Handler): Link => ({ module, call, verdict: Verdict.Module, mustRespond: false });
+        chains[Kind.RequestModifier]?.push(link((ctx) => MiddlewareCall.down(ctx, layers)));
+        chains[Kind.ResponseModifier]?.push(link(MiddlewareCall.up));
+    }
+    return {
+        chains,
+        finishers: called.some((e) => e.functions.has(REQUEST_FINISHED)) ? new Finishers(called, chains) : undefined,
+        layers,
+        hasFunctions: called.some((e) => e.functions.size > Number(e.functions.has(REQUEST_FINISHED))),
+    };
+}
+
+// Each layer of a group begins a segment of its own too, in which a further next() of the layer before it starts.
+export function makeSegments(all: readonly Entry[], hasService: boolean): Segment[] {
+    const groups = groupsOf(stepsOf(all, hasService));
+    return groups.flatMap(({ handlers, layers }, index) => {
+        const isLast = index === groups.length - 1;
+        const earlier = groups.slice(0, index);
+        // An errorHandler runs where the failure is, but a program gets that of its service first.
+        const caught = hasService ? earlier.findLastIndex((group) => group.layers[0]?.isProgram === true) : -1;
+        const carried = earlier.flatMap((group, at) => group.handlers.map((e) => only(e, (name) => (name === "errorHandler" ? at > caught : isLast && isResponder(name)), isLast ? e.application : undefined)));
+        const own = handlers.map((e) => (isLast ? e : only(e, (name) => !isResponder(name))));
+        return [makeSegment([...carried, ...own], layers), ...layers.slice(1).map((_, at) => makeSegment([], layers.slice(at + 1)))];
     });
 }

@@ -21,7 +21,7 @@ function requireFunction(value: unknown, what: string): Callback {
 // The request stays the caller's, also if another request has captured the stores.
 function callWith(stores: Stores | undefined, f: Callback, self: unknown, args: unknown[]): unknown {
     const outer = currentContext();
-    const inner: StoreContext = { request: outer.request, serviceCall: outer.serviceCall, stores };
+    const inner: StoreContext = { request: outer.request, stores };
     switchContext(inner);
     try {
         return Reflect.apply(f, self, args);

@@ -41,7 +41,7 @@ export class Connection implements Channel, Waiting {
         c.#request = currentRequest();
         // Listeners may read the Request after the exchange has ended.
         if (c.#request.received !== undefined) snapshotRequest(c.#request.received);
-        for (const serviceCall of c.#request.passages ?? []) snapshotRequest(serviceCall.request);
+        c.#request.middleware?.snapshot();
         c.#onDisconnect = () => {
             removeWaiting(handle, c.#id);
             host.webSocketRelease(handle, c.#id);

@@ -5,12 +5,12 @@ import { escapeRegExp } from "../../shared/escape_regexp";
 import { fillPlaceholders, parseHeaders, parseRedirects, type HeaderRule, type Redirect } from "../../shared/asset_rules";
 import type { AssetsBinding } from "../../shared/bindings";
 import { describeCall } from "../builtins/http";
-import { fetchRest, Parent, saveRest } from "../continuation";
 import { currentRequest, servedRequest } from "../current";
 import { GatewayError } from "../errors";
 import type { AnyFunction } from "../exports";
 import { originOf } from "../forward";
-import type { Placement } from "../program_handlers";
+import { host } from "../host";
+import { Position, sendDetached } from "../program_handlers";
 import type { Request } from "../web/request";
 import { Response } from "../web/response";
 import { URL } from "../web/url";
@@ -40,7 +40,7 @@ export class Assets {
     readonly #headers: HeaderRule[];
     readonly #isForWorker: (path: string) => boolean;
     readonly #isExempt: (path: string) => boolean;
-    readonly #folders = new WeakMap<object, { origin: string; position: number }>(); // by request
+    readonly #origins = new WeakMap<object, string>(); // by request
 
     constructor(private readonly settings: AssetsBinding) {
         const patterns = settings.runWorkerFirst === true ? ["*"] : settings.runWorkerFirst || [];
@@ -52,10 +52,11 @@ export class Assets {
     }
 
     // Returns the Worker's fetch handler for one route, whose folder has the files.
-    place(fetch: AnyFunction, placement: Placement): AnyFunction {
+    place(fetch: AnyFunction): AnyFunction {
         return (request, ...rest) => {
             const state = currentRequest();
-            this.#folders.set(state, { origin: originOf((request as Request).url), position: saveRest(state.handle, placement, Parent.Responds, 0) });
+            this.#origins.set(state, originOf((request as Request).url));
+            host.saveContinuation(state.handle, Position.Assets, 0, 0, true);
             return fetch(request, ...rest);
         };
     }
@@ -99,11 +100,11 @@ export class Assets {
 
     #read(request: Request, { file, status }: Found): Promise<Response> {
         const state = servedRequest();
-        const folder = this.#folders.get(state);
-        if (folder === undefined) throw new GatewayError("assets are available only in requests to the Worker's own route");
+        const origin = this.#origins.get(state);
+        if (origin === undefined) throw new GatewayError("assets are available only in requests to the Worker's own route");
         const headers = [...request.headers].filter(([name]) => status === 200 && PASSED_HEADERS.includes(name));
-        const call = describeCall(folder.origin + file.replace(/[%?#\\ ]/g, encodeURIComponent), { method: request.method, headers });
-        return fetchRest(state.handle, folder.position, call).then((read) => (read.status === 200 && status !== 200 ? new Response(read.body, { status, headers: read.headers }) : read));
+        const call = describeCall(origin + file.replace(/[%?#\\ ]/g, encodeURIComponent), { method: request.method, headers });
+        return sendDetached(state.handle, Position.Assets, call).then((read) => (read.status === 200 && status !== 200 ? new Response(read.body, { status, headers: read.headers }) : read));
     }
 
     // The first rule with a header replaces the file's, and later rules add to it.

@@ -78,6 +78,12 @@ bool catalog_lookup_owner(const struct catalog *c, struct str host,
     return found.undecided == NULL;
 }
 
+bool catalog_lookup_names_host(const struct catalog *c, struct str host)
+{
+    const struct host_table_entry *e = host_table_find(c->hosts, host).match;
+    return e != NULL && host_pattern_exact(e->pattern, &host);
+}
+
 struct catalog_listeners *catalog_lookup_listeners(const struct catalog *c)
 {
     return c->listeners;

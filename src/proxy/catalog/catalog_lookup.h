@@ -55,6 +55,9 @@ const struct model_namespace *catalog_lookup_namespace_model(const struct catalo
 bool catalog_lookup_owner(const struct catalog *c, struct str host,
                           struct catalog_namespace **owner) __attribute__((warn_unused_result));
 
+/* Returns true if the pattern that decides the namespace of host matches no other host. */
+bool catalog_lookup_names_host(const struct catalog *c, struct str host);
+
 /* Returns the listeners (proxy/catalog/catalog_listeners.h). */
 struct catalog_listeners *catalog_lookup_listeners(const struct catalog *c);
 

@@ -58,7 +58,11 @@ struct proxy_options {
     const struct model_strings *allow_list; /* client addresses and CIDR ranges; others get 403 */
     const struct model_strings *allowed_domains; /* host patterns; others get 403 */
     const struct model_strings *redirect_https;  /* host patterns; plain HTTP is redirected */
-    uint16_t https_port;                         /* the port in those redirects; 0: 443 */
+    /* proxy.port and proxy.tls.port as bound, and their addresses, which are borrowed or NULL. */
+    uint16_t port;
+    uint16_t tls_port;
+    const struct model_strings *addresses;
+    uint16_t https_port; /* the port in those redirects; 0: 443 */
     bool strict; /* close the connection instead of sending 404 if a host has no namespace */
     /* Added to the responses of routes that have a service. Invalid headers are skipped. Borrowed,
      * like all strings here. */

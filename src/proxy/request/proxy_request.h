@@ -381,7 +381,7 @@ struct proxy_request {
      * beside it, the upstream might grant the gateway's own rights. */
     bool hides_caller;
     /* See modules/module_next.h. */
-    bool is_nested;  /* a continuation that runs the next segment of its route */
+    bool is_nested;  /* a continuation that cannot outlive its parent */
     bool is_inner;   /* it is the upstream of its parent, which logs and counts for both */
     bool is_further; /* it, or a request around it, is a further call of next() */
     bool has_inner;  /* attempt.up is such a request */
@@ -520,7 +520,7 @@ static inline bool proxy_request_has_next(const struct proxy_request *r)
 /* Returns true if middleware takes the place of the request's responseModifiers. */
 static inline bool proxy_request_has_middleware(const struct proxy_request *r)
 {
-    return r->segment != NULL && r->segment->has_middleware;
+    return r->segment != NULL && r->segment->layers > 0;
 }
 
 /* Returns true if the request's responseModifiers may need the whole body. */

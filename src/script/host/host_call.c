@@ -114,7 +114,7 @@ static JSValueRef recall(HOST_PARAMETERS)
     const struct script_run *r = host_run(ctx, argc, argv, exception);
     if (r == NULL || r->x->stream_ops == NULL)
         return JSValueMakeUndefined(ctx);
-    if (!r->calling || (r->x->segment != NULL && r->x->segment->has_middleware))
+    if (!r->calling || (r->x->segment != NULL && r->x->segment->layers > 0))
         r->x->stream_ops->abandon_upstream(r->x->stream_user);
     return JSValueMakeUndefined(ctx);
 }
@@ -126,24 +126,60 @@ static JSValueRef drain(HOST_PARAMETERS)
     return JSValueMakeUndefined(ctx);
 }
 
-/* enter(handle, module): the next function belongs to that module, an index in the route's order */
-static JSValueRef enter(HOST_PARAMETERS)
+static void enter_module(struct script_run *r, struct script_module *module)
 {
-    struct script_run *r = host_run(ctx, argc, argv, exception);
-    const double index = host_number(ctx, argc, argv, 1);
-    if (r == NULL || !(index >= 0 && index < (double)r->program->module_count))
-        return JSValueMakeUndefined(ctx);
     script_timing_next(r);
     script_handover_request(r->x);
     if (r->calling && r->function == SCRIPT_RESPONSE_MODIFIER)
         script_handover_response(r->x);
     if (r->calling && !r->ended && r->function < SCRIPT_FUNCTION_COUNT &&
-        r->x->module_done != NULL && r->module != &r->program->modules[(size_t)index]) {
+        r->x->module_done != NULL && r->module != module) {
         r->x->module_done(r->x->stream_user, script_module_name(r->module));
     }
-    r->module = &r->program->modules[(size_t)index];
+    r->module = module;
     vm_entry_enter(r->vm->entry, r);
+}
+
+/* enter(handle, module): the next function belongs to that module, an index in the route's order */
+static JSValueRef enter(HOST_PARAMETERS)
+{
+    struct script_run *r = host_run(ctx, argc, argv, exception);
+    const double index = host_number(ctx, argc, argv, 1);
+    if (r != NULL && index >= 0 && index < (double)r->program->module_count)
+        enter_module(r, &r->program->modules[(size_t)index]);
     return JSValueMakeUndefined(ctx);
+}
+
+static struct script_module *module_of_layer(const struct script_run *r, uint32_t layer)
+{
+    return &r->program->modules[r->x->segment[layer].first[SCRIPT_RESPONSE_MODIFIER]];
+}
+
+/* The outermost layer sends the body that an inner one has made, so its limit must be no lower. */
+static bool may_descend(const struct script_run *r)
+{
+    const struct script_exchange *x = r->x;
+    return r->function == SCRIPT_REQUEST_MODIFIER && x->layer + 1 < x->segment->layers &&
+           module_of_layer(r, x->layer + 1)->limits.body_max == r->module->limits.body_max &&
+           (x->stream_ops == NULL || x->stream_ops->may_enter_layer(x->stream_user));
+}
+
+/* enterLayer(handle, layer): like enter(), for the layer before or after the running one. Returns
+ * false if that is not possible. */
+static JSValueRef enter_layer(HOST_PARAMETERS)
+{
+    struct script_vm *vm = vm_entry_vm();
+    script_vm_drain_outbox(vm);
+    struct script_run *r = vm_state_find(vm, host_number(ctx, argc, argv, 0));
+    const uint32_t layer = (uint32_t)host_number(ctx, argc, argv, 1);
+    if (r == NULL || r->x == NULL || r->x->segment == NULL || !r->calling || r->ended ||
+        !(layer == r->x->layer + 1 ? may_descend(r) : r->x->layer > 0 && layer == r->x->layer - 1))
+        return JSValueMakeBoolean(ctx, false);
+    r->layer = r->x->layer = layer;
+    enter_module(r, module_of_layer(r, layer));
+    if (timeout_is_set(&r->wall))
+        timeout_set_from_now(&r->wall, r->module->limits.wall_ms);
+    return JSValueMakeBoolean(ctx, true);
 }
 
 /* load(module): that module's top-level code starts or continues; an index in the route's order */
@@ -255,6 +291,7 @@ const struct host_function host_call_functions[] = {
     {"alive", alive},
     {"calling", calling},
     {"enter", enter},
+    {"enterLayer", enter_layer},
     {"load", load},
     {"exportFault", export_fault},
     {"done", done},

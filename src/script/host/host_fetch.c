@@ -373,7 +373,8 @@ static bool add_trace_headers(const struct script_run *r, struct arena *a, struc
     const struct str parent = r->x != NULL ? r->x->traceparent : str_of(r->traceparent);
     const struct str state = r->x != NULL ? r->x->tracestate : str_of(r->tracestate);
     /* A further next() continues the trace by itself. Here, the header would enter the cache key. */
-    if (q->omits_defaults && r->x != NULL && r->x->segment != NULL && r->x->segment->has_middleware)
+    if (q->omits_defaults && r->x != NULL && r->x->segment != NULL && !r->x->segment->has_program &&
+        r->x->segment->layers > 0)
         return true;
     return parent.len == 0 || http_head_find_name(&q->fields, STR("traceparent")) != NULL ||
            (add_copy(q, a, STR("traceparent"), parent) && add_copy(q, a, STR("tracestate"), state));
@@ -477,7 +478,7 @@ static JSValueRef fetch(HOST_PARAMETERS)
                              position != 0 ? "the rest of the route" : "ctx.fetchRoute()");
     }
     const uint32_t max = r->module->limits.fetches;
-    if (r->fetch_count >= max) {
+    if (r->fetch_counts[r->layer] >= max) {
         script_run_limit_exceeded(r, SCRIPT_LIMIT_FETCHES);
         return jsvalue_throw(ctx, exception,
                              "%s may call fetch() at most %u times%s (limit fetches)",
@@ -501,7 +502,7 @@ static JSValueRef fetch(HOST_PARAMETERS)
         destroy(h);
         return jsvalue_throw(ctx, exception, "%s", e.msg);
     }
-    r->fetch_count++;
+    r->fetch_counts[r->layer]++;
     ilist_push_front(&r->pending, &h->pending.node);
     return JSValueMakeUndefined(ctx);
 }

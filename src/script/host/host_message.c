@@ -254,9 +254,8 @@ static double number_of(const struct script_exchange *x, int what)
         return (double)x->stripped;
     case HOST_MESSAGE_REQUEST_WHOLE:
         return x->request_body.buffered || x->request_body.replaced ? 1 : 0;
-    case HOST_MESSAGE_IS_PROXIED:
-        return (x->service != NULL && !x->has_held_response) ||
-               (x->segment != NULL && !x->segment->is_last);
+    case HOST_MESSAGE_LAYER:
+        return x->layer;
     case HOST_MESSAGE_IS_HELD:
         return x->has_held_response ? 1 : 0;
     case HOST_MESSAGE_HAS_UPSTREAM:

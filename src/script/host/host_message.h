@@ -38,7 +38,7 @@ enum host_message_number {
     HOST_MESSAGE_UPSTREAM_BARE,  /* true if the response cannot have a body */
     HOST_MESSAGE_STRIPPED_LENGTH,
     HOST_MESSAGE_REQUEST_WHOLE, /* true if the body is buffered */
-    HOST_MESSAGE_IS_PROXIED,    /* true if the request is on its way to a service */
+    HOST_MESSAGE_LAYER,         /* true if the request is on its way to a service */
     HOST_MESSAGE_IS_HELD,       /* true if respond or redirect is its target */
 };
 

@@ -15,7 +15,8 @@ static JSValueRef route_origin(HOST_PARAMETERS)
     return jsvalue_text(ctx, routes->origin);
 }
 
-/* saveContinuation(handle, position, strippedLength, hasHandler): no effect after the response */
+/* saveContinuation(handle, position, strippedLength, layer, isDetached): no effect after the
+ * response */
 static JSValueRef save_continuation(HOST_PARAMETERS)
 {
     struct script_run *r = host_run_or_detached(ctx, argc, argv, exception);
@@ -24,7 +25,8 @@ static JSValueRef save_continuation(HOST_PARAMETERS)
     const struct script_continuation c = {.position = (uint32_t)host_number(ctx, argc, argv, 1),
                                           .handle = r->handle,
                                           .stripped = (size_t)host_number(ctx, argc, argv, 2),
-                                          .has_handler = host_flag(ctx, argc, argv, 3)};
+                                          .layer = (uint32_t)host_number(ctx, argc, argv, 3),
+                                          .is_detached = host_flag(ctx, argc, argv, 4)};
     struct script_routes *routes = script_run_routes(r);
     if (routes != NULL && !routes->is_closed)
         routes->save(routes, r->x->stream_user, &c);
@@ -47,6 +49,32 @@ static JSValueRef mark_partial(HOST_PARAMETERS)
     if (r != NULL && r->x != NULL)
         r->x->used_partial = host_flag(ctx, argc, argv, 1);
     return JSValueMakeUndefined(ctx);
+}
+
+/* failure(handle): its text, or undefined */
+static JSValueRef failure(HOST_PARAMETERS)
+{
+    const struct script_run *r = host_run(ctx, argc, argv, exception);
+    return r != NULL && r->x->failure.len > 0 ? jsvalue_text(ctx, r->x->failure)
+                                              : JSValueMakeUndefined(ctx);
+}
+
+/* passFailure(handle): false if the service has not failed */
+static JSValueRef pass_failure(HOST_PARAMETERS)
+{
+    const struct script_run *r = host_run_or_detached(ctx, argc, argv, exception);
+    const bool can = r != NULL && r->x != NULL && r->calling && !r->ended && r->x->has_failure;
+    if (can)
+        r->x->passes_failure = true;
+    return JSValueMakeBoolean(ctx, can);
+}
+
+/* untrustedOrigin(handle) */
+static JSValueRef untrusted_origin(HOST_PARAMETERS)
+{
+    struct script_run *r = host_run_or_detached(ctx, argc, argv, exception);
+    return r != NULL ? jsvalue_text(ctx, str_of(script_run_untrusted_origin(r)))
+                     : JSValueMakeUndefined(ctx);
 }
 
 /* describeRoute(handle, name): JSON */
@@ -95,6 +123,9 @@ const struct host_function host_route_functions[] = {{"routeOrigin", route_origi
                                                      {"describeRoute", describe_route},
                                                      {"saveContinuation", save_continuation},
                                                      {"caller", caller},
+                                                     {"failure", failure},
+                                                     {"passFailure", pass_failure},
+                                                     {"untrustedOrigin", untrusted_origin},
                                                      {"hasIdentity", has_identity},
                                                      {"chooseContinuation", choose_continuation},
                                                      {NULL, NULL}};

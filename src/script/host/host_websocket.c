@@ -139,7 +139,7 @@ static void deliver(struct host_websocket *h)
         return;
     if (!r->calling) {
         r->module = module_of(h);
-        r->fetch_count = 0;
+        r->fetch_counts[r->layer] = 0;
     }
     if (m.opcode == WEBSOCKET_CLOSE) {
         const JSValueRef value = close_value(ctx, &m);

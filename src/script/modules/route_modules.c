@@ -11,6 +11,7 @@
 #include "config/model/modules/module_wasm.h"
 #include "config/model/modules/options_schema.h"
 #include "config/model/policies/policies_rules.h"
+#include "config/model/routes/application_modules.h"
 #include "config/model/routes/backends.h"
 #include "core/base/hash_owner.h"
 #include "core/base/mem.h"
@@ -214,7 +215,7 @@ static void read_segments(struct route_modules *p, JSObjectRef list, unsigned at
     const uint32_t count = number_at(p->realm->ctx, list, at++);
     bool reads_request = false;
     bool reads_response = false;
-    if (count == 0 || count > 2 * p->module_count)
+    if (count == 0 || count > 4 * p->module_count)
         return;
     p->segments = mem_calloc(count, sizeof(*p->segments));
     p->has_fetch_handler = true;
@@ -223,10 +224,12 @@ static void read_segments(struct route_modules *p, JSObjectRef list, unsigned at
         *s = (struct script_segment){.index = i, .is_last = i + 1 == count};
         s->functions = read_chains(p, list, at, s->first);
         at += SCRIPT_FUNCTION_COUNT + 1;
-        const uint32_t module = number_at(p->realm->ctx, list, at++) - 1;
+        const uint32_t module = s->first[SCRIPT_RESPONSE_MODIFIER];
+        const uint32_t layers = number_at(p->realm->ctx, list, at++);
+        s->layers = layers <= SCRIPT_LAYERS_MAX && layers < count - i ? layers : 0;
+        s->has_program = number_at(p->realm->ctx, list, at++) != 0;
         s->has_ctx_functions = number_at(p->realm->ctx, list, at++) != 0;
-        s->has_middleware = module < p->module_count;
-        if (s->has_middleware)
+        if (s->layers > 0 && !s->has_program)
             p->modules[module].reads_request = p->modules[module].reads_response = false;
     }
     for (size_t i = 0; i < p->module_count; i++) {
@@ -259,7 +262,8 @@ static bool link_modules(struct route_modules *p, struct vm_entry *e, struct err
 {
     const JSValueRef argv[] = {p->object, JSValueMakeBoolean(p->realm->ctx, p->has_service),
                                jsvalue_text(p->realm->ctx, str_of(p->handler)),
-                               JSValueMakeNumber(p->realm->ctx, (double)p->namespace_end)};
+                               JSValueMakeNumber(p->realm->ctx, (double)p->namespace_end),
+                               JSValueMakeNumber(p->realm->ctx, (double)p->upstream_end)};
     const JSValueRef v = vm_entry_call(e, REALM_LINK_PROGRAM, ARRAY_LEN(argv), argv);
     if (v == NULL)
         return false;
@@ -512,6 +516,7 @@ static void init_modules(struct route_modules *p, const struct model_route *rout
     const uint64_t now = loop_now_ms(p->vm->loop);
     p->modules = mem_calloc(count, sizeof(*p->modules));
     p->is_tracked = true;
+    p->upstream_end = application_modules_start(route);
     for (size_t i = 0; i < count; i++) {
         struct script_module *u = &p->modules[p->module_count++];
         script_module_init(u, modules[i], &p->vm->limits, now);

@@ -28,6 +28,7 @@ struct route_modules {
     struct script_module *modules; /* in the route's order */
     size_t module_count;
     size_t namespace_end; /* the index after the last module of the namespace; 0: none */
+    size_t upstream_end;  /* the same for those that a site lists beside an upstream */
     uint64_t cpu_ms;      /* the highest limit of its modules */
     uint64_t startup_ms;  /* CPU limit of its top-level code; 0 once that has ended */
     JSObjectRef object;   /* the runtime library's Program; held by root */

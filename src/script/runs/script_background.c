@@ -89,7 +89,7 @@ void script_background_resume(struct script_run *r)
     if (now - b->renewed_ms < MS_PER_S)
         return;
     b->renewed_ms = now;
-    r->fetch_count = 0;
+    r->fetch_counts[0] = 0;
     r->hits = 0;
     r->program->realm->needs_sweep = true;
 }

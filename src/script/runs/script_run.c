@@ -44,6 +44,21 @@ struct script_routes *script_run_routes(struct script_run *r)
     return r->routes;
 }
 
+const char *script_run_untrusted_origin(struct script_run *r)
+{
+    const struct script_exchange *x = r->x;
+    if (r->untrusted_origin != NULL || x == NULL || x->untrusted_host == NULL)
+        return r->untrusted_origin != NULL ? r->untrusted_origin : "";
+    const struct str host = x->untrusted_host(x->host_user);
+    if (host.len == 0)
+        return "";
+    const size_t size = sizeof("https://") + host.len;
+    r->untrusted_origin = mem_alloc(size);
+    (void)snprintf(r->untrusted_origin, size, "%s://%.*s", x->secure ? "https" : "http",
+                   (int)host.len, host.p);
+    return r->untrusted_origin;
+}
+
 static enum script_limit limit_of(enum script_status status)
 {
     switch (status) {
@@ -419,7 +434,8 @@ void script_run_call(struct script_run *r, enum script_function f, struct str er
     r->user = user;
     r->limit = SCRIPT_LIMIT_COUNT;
     const struct script_segment *segment = r->x != NULL ? r->x->segment : NULL;
-    const uint32_t *first = segment != NULL ? segment->first : r->program->first;
+    r->layer = segment != NULL ? r->x->layer : 0;
+    const uint32_t *first = segment != NULL ? segment[r->layer].first : r->program->first;
     r->module = &r->program->modules[f < SCRIPT_FUNCTION_COUNT ? first[f] : 0];
     if (f == SCRIPT_EVENT)
         r->module = r->watcher;
@@ -474,12 +490,11 @@ void script_run_enter(struct script_run *r, struct str error_text)
         jsvalue_uint(ctx, f),
         f == SCRIPT_ERROR_HANDLER || f > SCRIPT_TOP_LEVEL ? jsvalue_text(ctx, error_text)
                                                           : JSValueMakeUndefined(ctx),
-        c != NULL ? jsvalue_uint(ctx, c->position) : NULL,
         c != NULL ? JSValueMakeNumber(ctx, c->handle) : NULL,
         c != NULL ? jsvalue_uint(ctx, c->segment) : NULL,
     };
     const JSValueRef result =
-        vm_entry_call(&e, REALM_RUN, ARRAY_LEN(argv) - (c != NULL ? 0 : 3), argv);
+        vm_entry_call(&e, REALM_RUN, ARRAY_LEN(argv) - (c != NULL ? 0 : 2), argv);
     script_vm_drain_outbox(vm);
     take_result(r, &e, result);
     end_entry(&e, r);
@@ -643,6 +658,7 @@ void script_run_destroy(struct script_run *r)
     free(r->tracestate);
     free(r->caller);
     free(r->certificate);
+    free(r->untrusted_origin);
     free(r->host);
     free(r->client_host);
     if (r->fetch_filter != NULL)
@@ -722,6 +738,8 @@ void script_run_detach(struct script_run *r)
     r->vm->bindings->body_drop(r); /* the body's cancel() may call ctx.waitUntil() */
     if (p->may_fetch_route && (r->unsettled > 0 || r->x->successor != NULL))
         (void)script_run_routes(r);
+    if (r->unsettled > 0 || r->x->successor != NULL)
+        (void)script_run_untrusted_origin(r);
     if (r->x->successor != NULL) {
         timeout_clear(&r->wall);
         r->vm->bindings->body_detach(r, r->x);

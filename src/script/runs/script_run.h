@@ -72,11 +72,12 @@ struct script_run {
     size_t certificate_len;
     char *host; /* the same for both hosts, if there is a caller, even a hidden one */
     char *client_host;
-    bool hides_caller; /* of its continuation */
-    uint64_t client;   /* the same for run_state_client() */
-    int unsettled;     /* unsettled promises of ctx.waitUntil() and of a cancelled call */
-    bool is_cancelled; /* set by script_run_cancel() */
-    bool is_dropped;   /* destroy it even if promises are unsettled */
+    bool hides_caller;      /* of its continuation */
+    uint64_t client;        /* the same for run_state_client() */
+    int unsettled;          /* unsettled promises of ctx.waitUntil() and of a cancelled call */
+    bool is_cancelled;      /* set by script_run_cancel() */
+    bool is_dropped;        /* destroy it even if promises are unsettled */
+    char *untrusted_origin; /* see script_run_untrusted_origin(); NULL: not known yet */
     /* a fetch() handler may have been awaiting the service when the request ended */
     bool awaits_service;
     bool has_dropped_awaited; /* an awaited operation was dropped; JavaScript does not know yet */
@@ -112,8 +113,9 @@ struct script_run {
 
     struct ilist pending; /* of struct script_pending */
     uint32_t timer_count;
-    uint32_t fetch_count;  /* total started */
-    uint32_t stream_count; /* total opened */
+    uint32_t fetch_counts[SCRIPT_LAYERS_MAX]; /* total started */
+    uint32_t layer;                           /* the index of the running module in that */
+    uint32_t stream_count;                    /* total opened */
     struct script_body_stream body_stream;
     struct script_received received;
     struct script_values values;
@@ -176,6 +178,9 @@ bool script_run_is_repeatable(const struct script_run *r);
 
 /* Ends the call with SCRIPT_STRANDED. The caller must report it. */
 void script_run_strand(struct script_run *r);
+
+/* Returns the origin of the client's URL, or "" if the configuration names it. r owns it. */
+const char *script_run_untrusted_origin(struct script_run *r);
 
 /* Returns the transport of ctx.fetchRoute(), creating it on first use, or NULL. */
 struct script_routes *script_run_routes(struct script_run *r);

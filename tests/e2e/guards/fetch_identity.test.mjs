@@ -1,8 +1,9 @@
-// Only the client's Request carries its identity, apart from a program's first fetch() of a service.
+// Only the client's Request carries its identity, and its Host chooses no server.
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { request, tlsPortOf, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { TestCa } from '../lib/certificates.mjs';
+import { runQueueLoad } from '../lib/queue_load.mjs';
 
 const SOURCES = {
     login: 'export const authenticate = (ctx) => ({ id: ctx.request().headers.get("Who") || "ada", issuer: "test" });',
@@ -43,8 +44,7 @@ const SOURCES = {
     queue: `const { promise: next, resolve: add } = Promise.withResolvers();
         export default { async fetch(request, env, ctx) {
             const { url } = request;
-            const init = url.endsWith("?headers") ? { headers: new Headers(request.headers) } : {};
-            const task = () => fetch(url, init).then((response) => response.text());
+            const task = () => fetch(url).then((response) => response.text());
             if (ctx.caller().name === "bob") return new Response(await new Promise((done) => add(() => task().then(done, (error) => done(error.message)))));
             if (url.endsWith("?waiting")) {
                 console.warn("waiting", new URL(url).pathname);
@@ -54,21 +54,13 @@ const SOURCES = {
             ctx.waitUntil(next.then((run) => run()));
             return url.endsWith("?cached") ? new Response("ada") : fetch(request);
         } };`,
-    // Responds after some microtasks, or after the fetch. The next request gets what that fetch gave.
-    hasty: `let result;
-        export default { async fetch({ url }, env, ctx) {
-            const steps = new URL(url).search.slice(1);
-            if (steps === "") return new Response(await result);
-            const fetched = fetch(url);
-            const pause = async (n) => { while (n-- > 0) await null; };
-            result = fetched.then(async (response) => {
-                await pause(50);
-                return [response.headers.get("Set-Cookie"), await response.text().catch(() => "gone")].join();
-            }).catch(() => "rejected");
-            ctx.waitUntil(result);
-            await (steps === "all" ? fetched : pause(Number(steps)));
-            return new Response("private", { headers: { "Set-Cookie": "private" } });
-        } };`,
+    // Each fetches /session of the client's Host.
+    asking: 'export default { fetch: async (request) => (await fetch(new URL("/session", request.url), request)).ok && fetch(request) };',
+    session: 'export default { fetch: (request) => fetch(new URL("/session", request.url)) };',
+    checking: 'import { middleware } from "dgate"; export default middleware((request) => fetch(new URL("/session", request.url)));',
+    querying: 'export const requestModifier = (ctx) => fetch(`http://${ctx.request().host}/session`);',
+    reporting: 'export const requestFinished = (ctx) => fetch(`http://${ctx.request().host}/session`);',
+    verifying: 'export const authenticate = async (ctx) => (await fetch(`http://${ctx.request().host}/session`)).ok && { id: "ada", issuer: "test" };',
 };
 const auth = { module: { name: 'login' } };
 const headers = { request: { set: { 'X-User': '{caller}', 'X-Key': 'key' }, secrets: [{ name: 'X-Secret', secret: 'token' }] } };
@@ -169,14 +161,16 @@ test('without a service, a callback queue does not fetch for Bob as Ada before h
     }
 }));
 
-test("a fetch with Bob's headers does not become Ada's proxied request", () => withRoutes({
+test("a callback queue does not make Bob's bare URL Ada's first fetch", () => withRoutes({
     proxied: { service: 'app', modules: ['queue'], policies: { auth, headers } },
 }, async (gateway) => {
     const ada = gateway.proxy('/proxied?waiting');
     await gateway.logged('waiting /proxied');
-    const bob = await gateway.proxy('/proxied?headers', { headers: { Who: 'bob' } });
-    assert.deepEqual([bob.json.url, bob.json.user, (await ada).json.user], ['/proxied?headers', undefined, 'ada']);
+    const bob = await gateway.proxy('/proxied?bob', { headers: { Who: 'bob' } });
+    assert.deepEqual([bob.json.url, bob.json.user, (await ada).json.user], ['/proxied?bob', undefined, 'ada']);
 }));
+
+test('20 callers pass a shared queue in each module form', () => runQueueLoad('fastq', 100));
 
 test('without a service, a bare URL does not hide a banned caller', () => withRoutes({
     program: { modules: ['bare', 'banning', 'name'], policies: { auth } },
@@ -190,36 +184,37 @@ test('without a service, a bare URL does not hide a banned caller', () => withRo
     return { domains: [{ name: 'local', patterns: ['a'] }], sites: { 'http://guarded.test': { ...site, modules: ['ban'] }, 'http://plain.test': site } };
 }));
 
-test('the first fetch of a service keeps its caller, and warns once of a bare URL', () => withRoutes({
-    open: { service: 'app', modules: ['bare'] },
-    safe: { service: 'app', modules: ['twice'], policies: { auth } },
+test('the first fetch of a bare URL is anonymous too, and fails like the service', () => withRoutes({
     closed: { service: 'app', modules: ['earlier', 'bare', 'later'], policies: { auth, ...credentials } },
-    last: { service: 'app', modules: ['bare'], policies: { auth } },
+    dead: { service: 'dead', modules: ['bare'] },
 }, async (gateway) => {
-    for (const path of ['/open', '/safe?bare', '/closed']) assert.equal((await gateway.proxy(path)).status, 200);
-    assert.deepEqual((await gateway.proxy('/closed')).json, ADA);
-    await gateway.proxy('/last');
-    await gateway.logged('route=last');
-    assert.deepEqual(gateway.log.match(/(?<=bare URL.*fetch\(url, request\).* )name=\w+ route=\w+/g), ['name=bare route=closed', 'name=bare route=last']);
-}));
+    assert.deepEqual((await gateway.proxy('/closed')).json, ANONYMOUS);
+    assert.equal((await gateway.proxy('/dead')).json.code, 'upstream_connect_failed');
+}, (url) => ({ services: [{ name: 'app', urls: [url] }, { name: 'dead', urls: ['http://127.0.0.1:1'] }] })));
 
-test('a first fetch gives nothing once the program has responded', () => withRoutes({
-    proxied: { service: 'app', modules: ['hasty'], policies: { auth, headers } },
-    open: { service: 'app', modules: ['hasty'] },
-    local: { modules: ['hasty', 'name'], policies: { auth } },
-    late: { modules: ['silent', 'hasty', 'name'], policies: { auth } },
-    outer: { service: 'app', modules: ['hasty', 'relay'], policies: { auth } },
-    plain: { service: 'app' },
-}, async (gateway) => {
-    async function resultOf(path, steps) {
-        assert.equal((await gateway.proxy(`${path}?${steps}`)).text, 'private');
-        return (await gateway.proxy(path)).text;
-    }
-    for (const path of ['/proxied', '/outer', '/local', '/late'])
-        for (const steps of [0, 1, 3, 20]) assert.equal(await resultOf(path, steps), 'rejected', `${path} ${steps}`);
-    assert.equal(await resultOf('/proxied', 'all'), ',gone');
-    assert.equal(await resultOf('/open', 0), ',gone');
-}));
+test('a fetch of a Host that the configuration does not name reaches no server', () => {
+    let requests = 0;
+    return withUpstream((req, res) => res.end(String(++requests)), (other) => withRoutes({
+        program: { service: 'app', modules: ['bare'] },
+        request: { service: 'app', modules: ['retry'] },
+        guard: { service: 'app', guards: ['asking'] },
+        application: { modules: ['session'] },
+        middleware: { service: 'app', modules: ['checking'] },
+        handler: { service: 'app', modules: ['querying'] },
+        finished: { service: 'app', modules: ['reporting'] },
+        policy: { service: 'app', policies: { auth: { module: { name: 'verifying' } } } },
+        target: { paths: ['/session'], service: 'app' },
+    }, async (gateway) => {
+        const { port } = new URL(other);
+        for (const name of ['program', 'request', 'guard', 'application', 'middleware', 'handler', 'finished', 'policy']) {
+            assert.equal((await gateway.proxy(`/${name}`)).status, 200, name);
+            for (const host of ['127.0.0.1', '127.1', 'localhost'])
+                assert.equal((await gateway.proxy(`/${name}`, { headers: { Host: `${host}:${port}` } })).status === 200, name === 'request' || name === 'finished', `${name} ${host}`);
+        }
+        await gateway.logged(/requestFinished: .*localhost.*ctx\.fetchRoute\(\)/);
+        assert.equal(requests, 0);
+    }));
+});
 
 test('a bare URL has no client certificate, nor have its subrequests', async () => {
     const [servers, clients] = [new TestCa(), new TestCa()];
@@ -229,7 +224,6 @@ test('a bare URL has no client certificate, nor have its subrequests', async () 
         direct: { service: 'app', modules: ['twice'], policies: { headers: { request: { set: { 'X-User': '{clientCert.subject}' } } } } },
         nested: { service: 'app', modules: ['twice', 'relay'] },
         local: { modules: ['twice', 'relay'] },
-        hasty: { service: 'app', modules: ['hasty', 'relay'] },
         plain: { service: 'app' },
     }, async (gateway) => {
         const origin = `https://127.0.0.1:${await tlsPortOf(gateway)}`;
@@ -238,8 +232,6 @@ test('a bare URL has no client certificate, nor have its subrequests', async () 
         assert.deepEqual(parsed(await get('/direct?request')).map(({ user }) => user !== undefined), [true, true]);
         assert.deepEqual(parsed(await get('/nested?bare')).map(({ certificate }) => certificate !== undefined), [true, false]);
         assert.match((await get('/local?bare')).json[1], /has no caller/);
-        await get('/hasty?0');
-        assert.equal((await get('/hasty')).text, 'rejected');
     }, () => ({
         proxy: { tls: { port: 0, cert_file: certFile, key_file: keyFile } },
         domains: [{ name: 'mtls', patterns: ['mtls.test'], clientCa: clients.cert }],

@@ -14,7 +14,7 @@ const SOURCES = {
             }
         })();
         export default { async fetch(request) {
-            if (request.url.endsWith("/own")) return fetch(request.url);
+            if (request.url.endsWith("/own")) return fetch(request);
             return new Response(await new Promise((done) => wake({ url: request.url, done })));
         } };`,
 };
@@ -33,5 +33,5 @@ test('it has no caller, and passes no guard', () => withUpstream(echo, (url) => 
 }, async (gateway) => {
     assert.equal((await gateway.proxy('/app/own')).text, '/own ada');
     assert.equal((await gateway.proxy('/app/job?a')).text, '/job?a undefined');
-    assert.match((await gateway.proxy('/job', { headers: { Host: 'closed.test' } })).text, /^top-level code cannot fetch/);
+    assert.match((await gateway.proxy('/job', { headers: { Host: 'closed.test' } })).text, /request_rejected/);
 })));

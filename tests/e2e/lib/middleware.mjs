@@ -37,6 +37,7 @@ export class Bench {
         this.open.add(res.on('close', () => this.open.delete(res)));
         if (how === 'hang') return;
         if (how === 'events') return res.writeHead(200, { 'Content-Type': 'text/event-stream' }).write('data: 1\n\n');
+        if (how === 'usage') return res.writeHead(200, { 'Content-Type': 'text/event-stream' }).end('data: {"usage":{}}\n\ndata: 1\n\n');
         if (how === 'large') return res.end(LARGE);
         if (how === 'gzip') return res.writeHead(200, { 'Content-Encoding': 'gzip', ETag: '"1"' }).end(gzipSync('text'));
         if (how === 'broken') return res.write('start', () => res.destroy());

@@ -144,8 +144,10 @@ test("a loop of the top-level code fetches the request's origin from the service
         export default { fetch: (request) => new Promise((done) =>
             submit(() => done(fetch(request.url.endsWith("url") ? request.url : request)))) };`, { service: 'up' });
     await withUpstream((req, res) => res.end('from the Host'), async (url) => {
-        for (const path of ['/looped/request', '/looped/url'])
-            assert.equal((await gateway.proxy(path, { headers: { Host: new URL(url).host } })).text, `for ${path}`);
+        const headers = { Host: new URL(url).host };
+        assert.equal((await gateway.proxy('/looped/request', { headers })).text, 'for /looped/request');
+        assert.equal((await gateway.proxy('/looped/url')).text, 'for /looped/url');
+        assert.equal((await gateway.proxy('/looped/url', { headers })).json.code, 'module_failed');
     });
 });
 

@@ -95,7 +95,7 @@ const RESPONDERS = {
     'a folder': { isFirst: true, fields: { policies: { static: { root } } }, text: /file/ },
     llm: { isFirst: true, fields: { policies: LLM }, file: 'v1/chat/completions', options: post(CHAT), text: /upstream/ },
     respond: { isFirst: true, fields: { policies: { respond: { text: 'fixed' } } }, text: /fixed/ },
-    'respond before a service': { isFirst: true, fields: { service: 'up', policies: { respond: { text: 'fixed' } } }, text: /fixed/ },
+    'respond before a service': { fields: { service: 'up', policies: { respond: { text: 'fixed' } } }, text: /fixed/ },
     'respond.afterValidation': { isFirst: true, fields: { policies: { respond: { text: 'fixed', afterValidation: true } } }, text: /fixed/ },
     redirect: { isFirst: true, fields: { policies: { redirect: { to: 'https://moved.test/', status: 308 } } }, status: 308, text: /^$/ },
 };

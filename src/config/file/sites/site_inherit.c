@@ -121,10 +121,28 @@ static void set_module_options(const struct site_inherit_route *r, size_t first)
     json_decref(all);
 }
 
-void site_inherit_modules(const struct site_inherit_route *r)
+/* Returns the level of the target that replaces the last upstream, or 0 if there is none. */
+static size_t upstream_end(const struct site_inherit_route *r)
+{
+    size_t end = 0;
+    bool is_beside = false;
+    for (size_t level = 0; level <= r->target; level++) {
+        const struct site_block *b = r->path->levels.v[level].block;
+        const bool forwards = site_block_has_upstream(b) || site_block_names_service(b);
+        if (!forwards && !site_block_has_target(b))
+            continue;
+        end = forwards ? 0 : is_beside ? level : end;
+        is_beside = forwards;
+    }
+    return end;
+}
+
+/* Returns the route's modules. *beside gets the number of those beside an upstream that it lacks. */
+static json_t *list_modules(const struct site_inherit_route *r, size_t *beside)
 {
     const struct site_block_setting *target = NULL;
     const size_t first = first_modules(r->path);
+    const size_t end = upstream_end(r);
     json_t *list = json_array();
     for (size_t level = first; level < r->path->levels.n; level++) {
         const struct site_block_setting *s = module_at(r->path, level);
@@ -133,12 +151,22 @@ void site_inherit_modules(const struct site_inherit_route *r)
             target = s;
         else
             add_modules(r, s, "modules", list);
+        if (level < end)
+            *beside = json_array_size(list);
     }
     add_modules(r, target, "modules", list);
+    return list;
+}
+
+size_t site_inherit_modules(const struct site_inherit_route *r)
+{
+    size_t beside = 0;
+    json_t *list = list_modules(r, &beside);
     if (json_array_size(list) > 0)
         json_put_shared(r->entry->fields, "modules", list);
     json_decref(list);
-    set_module_options(r, first);
+    set_module_options(r, first_modules(r->path));
+    return beside;
 }
 
 /* --- policies --- */

@@ -22,7 +22,8 @@ void site_inherit_policies(const struct site_inherit_route *r, json_t *policies)
 /* Sets the route fields, except for its match, its target and stripPath. */
 void site_inherit_fields(const struct site_inherit_route *r);
 
-void site_inherit_modules(const struct site_inherit_route *r);
+/* Returns how many of them are listed beside an upstream that another target has replaced. */
+size_t site_inherit_modules(const struct site_inherit_route *r);
 
 void site_inherit_tags(const struct site_inherit_route *r);
 

@@ -18,6 +18,7 @@
 #include "config/file/sites/site_rewrites.h"
 #include "config/file/sites/site_target.h"
 #include "config/model/fields/scalar.h"
+#include "config/model/routes/application_modules.h"
 #include "config/model/routes/backends.h"
 #include "config/model/routes/fallback_route.h"
 #include "config/model/routes/maintenance_route.h"
@@ -361,6 +362,13 @@ static void set_match(const struct route *r)
     (void)copy_condition(r, "order");
 }
 
+static void tag_application(const struct route *r, size_t beside_upstream)
+{
+    const size_t all = json_array_size(json_object_get(r->entry.fields, "modules"));
+    json_auto_t *tag = json_sprintf(APPLICATION_MODULES_TAG "%zu", all - beside_upstream);
+    site_output_tag(r->entry.fields, json_string_value(tag));
+}
+
 static void add_route(struct site *s, struct site_tree_path *path)
 {
     struct route r = {.site = s, .path = path};
@@ -372,9 +380,11 @@ static void add_route(struct site *s, struct site_tree_path *path)
     if (!site_block_has_upstream(
             path->levels.v[site_chain_last(path, site_block_has_destination)].block))
         report_unused(s, &path->block);
-    site_inherit_modules(&r.heir);
+    const size_t beside = site_inherit_modules(&r.heir);
     site_inherit_fields(&r.heir);
     site_inherit_tags(&r.heir);
+    if (beside > 0)
+        tag_application(&r, beside);
     drop_forwarding(&r);
     set_redirect(&r);
     set_strip(&r);

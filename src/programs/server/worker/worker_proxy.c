@@ -215,6 +215,9 @@ void worker_proxy_open(struct worker *w)
     options.fetch = &w->fetch;
     options.descriptors = w->descriptors;
     options.module_client = w->module_client;
+    options.port = (uint16_t)w->launch->proxy_port;
+    options.tls_port = c->proxy.tls.enabled ? (uint16_t)w->launch->tls_port : 0;
+    options.addresses = &c->proxy.hosts;
     options.admin_port = c->admin.enabled ? (uint16_t)w->launch->admin_port : 0;
     options.admin_tls_port = c->admin.tls.enabled ? (uint16_t)w->launch->admin_tls_port : 0;
     options.metrics_port = w->guard.metrics.port;

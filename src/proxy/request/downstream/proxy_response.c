@@ -349,6 +349,7 @@ enum proxy_action proxy_response_error(struct proxy_request *r)
     r->response.file_source = NULL;
     if (r->down->head_sent)
         return proxy_request_abort(r, EXCHANGE_CANCELED);
+    module_next_on_failure(r);
     if (module_next_is_awaited(r)) {
         if (f->code == PROXY_CODE_CREDENTIAL_REVOKED) /* no further call may have that caller */
             r->modules->next->is_awaited = false;

@@ -491,7 +491,7 @@ bool proxy_headers_response(struct proxy_request *r, const struct http_headers *
     const bool is_of_nested =
         r->has_inner || (r->script != NULL && r->script->chosen_position != 0);
     return r->response.responder != PROXY_RESPONDER_UPSTREAM || !sends_via(r) || is_of_nested ||
-           (r->is_continuation && !r->is_nested) || add(ret, &r->down->arena, via(version));
+           add(ret, &r->down->arena, via(version));
 }
 
 bool proxy_headers_local_response(struct proxy_request *r, uint16_t status,

@@ -96,7 +96,8 @@ static bool may_have_conditions(const struct proxy_request *r)
     return ns == NULL || router_may_have_conditions(ns->router);
 }
 
-bool module_bypass_is_found(const struct proxy_request *r, struct str path, struct str *detail)
+bool module_bypass_is_found(const struct proxy_request *r, const struct script_segment *by,
+                            struct str path, struct str *detail)
 {
     const struct proxy_request *origin = proxy_request_origin(r);
     if (origin == NULL)
@@ -113,7 +114,10 @@ bool module_bypass_is_found(const struct proxy_request *r, struct str path, stru
         (!keeps_query &&
          !arena_printf(&r->down->arena, &head.target, "/?%.*s", (int)r->query.len, r->query.p)))
         return true;
-    return find(r, (struct change){&head, path, before->stripped_prefix, skips_settings}, detail);
+    return find(r,
+                (struct change){&head, path, before->stripped_prefix,
+                                by->has_program ? proxy_guards_are_bypassed : skips_settings},
+                detail);
 }
 
 enum proxy_action module_bypass_check(struct proxy_request *r, struct str path,

@@ -7,7 +7,8 @@
 
 /* Returns true unless r, as middleware has changed it, certainly selects no route with a further
  * guard, limit or module. path is normalized. *detail gets a text for the log, or stays. */
-bool module_bypass_is_found(const struct proxy_request *r, struct str path, struct str *detail);
+bool module_bypass_is_found(const struct proxy_request *r, const struct script_segment *by,
+                            struct str path, struct str *detail);
 
 /* Rejects r if another form of module has given it the path or the method of a guard that it has not
  * passed. first_method is the one with which the module got it. */

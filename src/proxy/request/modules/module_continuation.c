@@ -36,7 +36,7 @@ struct module_continuation {
     struct http_headers private_headers;
     struct http_headers first_headers;
     struct proxy_held held;               /* status 0: none */
-    const struct script_segment *segment; /* of program; may be NULL */
+    const struct script_segment *segment; /* of program; NULL: no module is left */
     uint8_t backend;
     bool fails_fast;
     bool hides_client;
@@ -93,8 +93,9 @@ struct module_continuation *module_continuation_save(const struct proxy_request 
                                                      const struct script_continuation *at)
 {
     const struct script_exchange *x = r->script;
-    const bool is_next = (at->position & SCRIPT_POSITION_NEXT) != 0;
-    if (is_next && !proxy_request_has_next(r))
+    const bool is_next = !at->is_detached;
+    const bool has_next = proxy_request_has_next(r);
+    if (has_next ? at->layer > 0 && at->layer >= r->segment->layers : is_next)
         return NULL;
     struct module_continuation *c = arena_alloc(a, sizeof(*c));
     if (c == NULL || at->stripped > r->path.len || !arena_copy(a, r->path, &c->path) ||
@@ -116,14 +117,13 @@ struct module_continuation *module_continuation_save(const struct proxy_request 
                                       &c->service))
         return NULL;
     c->at = *at;
-    c->segment = is_next ? r->segment + 1 : r->segment;
+    c->segment = has_next ? r->segment + at->layer + 1 : NULL;
     c->at.segment = c->segment != NULL ? c->segment->index : 0;
     if (is_next) {
-        c->at.position = 0;
         c->at.handle = r->is_nested ? x->continuation->handle : x->handle;
-        c->fails_fast = x->fails_fast;
-        c->hides_client = x->hides_client;
     }
+    c->fails_fast = x->fails_fast;
+    c->hides_client = x->hides_client;
     c->route = catalog_route_ref(r->route);
     c->program = route_modules_ref(r->program);
     c->policy = policy_ref(proxy_fallback_own_policy(r));
@@ -160,6 +160,11 @@ struct module_continuation *module_continuation_anonymous(const struct module_co
     c->policy = policy_ref(from->policy);
     c->quotas = script_quotas_ref(from->quotas);
     return c;
+}
+
+bool module_continuation_is_detached(const struct module_continuation *c)
+{
+    return c->at.is_detached;
 }
 
 void module_continuation_release(struct module_continuation *c)
@@ -227,9 +232,7 @@ static bool adopt(struct proxy_request *r, const struct module_continuation *c)
     r->modules->continuation = c;
     r->program = route_modules_ref(c->program);
     r->segment = c->segment;
-    r->functions = c->segment != NULL ? c->segment->functions : route_modules_functions(c->program);
-    if (!c->at.has_handler)
-        r->functions &= ~(1U << SCRIPT_REQUEST_HANDLER);
+    r->functions = c->segment != NULL ? c->segment->functions : 0;
     set_paths(r, c);
     if (c->held.status != 0) {
         r->held = arena_alloc(a, sizeof(*r->held));
@@ -287,10 +290,9 @@ bool module_continuation_show(struct proxy_request *r)
     x->default_timeout_ms = c->default_timeout_ms;
     x->fails_fast = c->fails_fast;
     x->hides_client = c->hides_client;
-    if (r->is_nested) { /* it may have no requestModifier, after which these are set */
-        x->headers_written = true;
-        r->attempt.private_headers = c->private_headers.n > 0 ? &x->private_headers : NULL;
-    }
+    /* It may have no requestModifier, after which these are set. */
+    x->headers_written = true;
+    r->attempt.private_headers = c->private_headers.n > 0 ? &x->private_headers : NULL;
     return copy_headers(x->arena, &c->private_headers, &x->private_headers);
 }
 

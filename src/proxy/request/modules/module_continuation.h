@@ -1,4 +1,4 @@
-/* Continuation: a subrequest that runs the rest of its parent's route, after one program
+/* Continuation: a subrequest that runs the rest of its parent's route, after one layer
  * (docs/internals/design/module-api.md). It is not routed, limited or authenticated
  * again. It has the route, modules, caller and quotas that its parent had at the program, and
  * begins at step BUFFER_REQUEST. The parent applies the response policies. */
@@ -17,6 +17,9 @@ struct module_continuation *module_continuation_save(const struct proxy_request 
  * may serve another request. from must outlive it. Returns NULL at the arena's limit. */
 struct module_continuation *module_continuation_anonymous(const struct module_continuation *from,
                                                           struct arena *a);
+
+/* Returns true for that of a program's fetch(), which may outlive its parent. */
+bool module_continuation_is_detached(const struct module_continuation *c);
 
 /* Releases the references. */
 void module_continuation_release(struct module_continuation *c);

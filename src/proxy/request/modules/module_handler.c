@@ -15,6 +15,7 @@
 #include "proxy/request/modules/module_secrets.h"
 #include "proxy/request/modules/proxy_modules.h"
 #include "proxy/request/observe/proxy_trace.h"
+#include "proxy/request/own_origin.h"
 #include "proxy/request/proxy_error.h"
 #include "proxy/request/proxy_state.h"
 #include "script/modules/script_reload.h"
@@ -125,6 +126,8 @@ bool module_handler_begin(struct module_handler *h, const struct http_headers *h
         .path = r->path,
         .query = r->query,
         .host = head->authority,
+        .untrusted_host = own_origin_untrusted_host,
+        .host_user = r,
         .secure = client_ip_secure(r),
         .certificate = proxy_mtls_certificate(r),
         .tls_cipher = r->down->tls_cipher,

@@ -10,6 +10,7 @@
 #include "proxy/request/modules/module_buffer.h"
 #include "proxy/request/modules/module_bypass.h"
 #include "proxy/request/modules/module_canary.h"
+#include "proxy/request/modules/module_continuation.h"
 #include "proxy/request/modules/module_stream.h"
 #include "proxy/request/modules/module_subrequest.h"
 #include "proxy/request/observe/proxy_access_log.h"
@@ -17,6 +18,9 @@
 #include "proxy/request/proxy_backend.h"
 #include "proxy/request/proxy_error.h"
 #include "script/script_log_fields.h"
+
+static char none[] = "";
+static const struct model_service no_service = {.ns = none, .name = none};
 
 bool module_next_prepare(struct proxy_request *r)
 {
@@ -38,7 +42,7 @@ bool module_next_prepare(struct proxy_request *r)
  * have to close its connection first, and a folder takes the method from the received head. */
 static bool needs_no_inner(const struct proxy_request *r)
 {
-    const struct script_segment *next = r->segment + 1;
+    const struct script_segment *next = r->segment + r->script->layer + 1;
     struct str detail;
     if (!next->is_last || next->functions != 0)
         return false;
@@ -46,7 +50,7 @@ static bool needs_no_inner(const struct proxy_request *r)
     return (r->held != NULL || r->service != NULL || has_content) &&
            !policy_has(r->policy, POLICY_FINAL_RESPONSE) &&
            (!has_content || str_eq(r->method, r->down->request->method)) &&
-           !module_bypass_is_found(r, r->script->path, &detail);
+           !module_bypass_is_found(r, r->segment, r->script->path, &detail);
 }
 
 static bool open_inner(struct proxy_request *r)
@@ -71,9 +75,7 @@ static bool open_inner(struct proxy_request *r)
 
 enum proxy_action module_next_begin(struct proxy_request *r)
 {
-    static char none[] = "";
-    static const struct model_service no_service = {.ns = none, .name = none};
-    r->modules->next->is_awaited = r->segment->has_middleware;
+    r->modules->next->is_awaited = r->segment->layers > 0;
     if (!r->flow.upstream_abandoned && needs_no_inner(r))
         return r->held != NULL ? proxy_request_jump(r, PROXY_RELEASE_RESPONSE) : PROXY_NEXT;
     r->has_inner = true;
@@ -139,6 +141,73 @@ uint16_t module_next_status(const struct proxy_request *r)
     return r->grpc.status != 0 && before != 0 ? before : r->response.head.status;
 }
 
+/* --- layers --- */
+
+bool module_next_may_enter_layer(void *request)
+{
+    struct proxy_request *r = request;
+    const struct script_exchange *x = r->script;
+    const struct http_headers headers = r->headers;
+    struct str detail;
+    /* Before the first layer, handlers may have changed more than the headers. */
+    if (x->path.p != module_continuation_path(r).p || x->query_written ||
+        !str_eq(x->method, r->method))
+        return false;
+    r->headers = x->request_headers;
+    const bool is_bypass = module_bypass_is_found(r, r->segment, x->path, &detail);
+    r->headers = headers;
+    return !is_bypass;
+}
+
+/* A program's fetch() rejects with the failure of its service. */
+static void report_to_program(struct proxy_request *r, struct proxy_request *to)
+{
+    struct proxy_failure f = r->failure;
+    if (to == NULL || to->run == NULL || to->segment == NULL || !to->segment->has_program ||
+        f.skip_error_handler || f.rejection != NULL || f.code == PROXY_CODE_UPSTREAM_CANCELED)
+        return;
+    f.log_text = f.allow = f.challenge = (struct str){0};
+    if (!arena_copy(&to->down->arena, r->failure.detail, &f.detail))
+        return;
+    to->modules->next->failure = f;
+    to->modules->x.has_failure = true;
+    if (to == r || r->is_inner)
+        to->modules->x.failure = f.detail;
+}
+
+/* The running layer has failed, so the one around it gets the failure. */
+static void leave_layer(struct proxy_request *r)
+{
+    struct proxy_modules *m = r->modules;
+    if (m->pending)
+        script_run_interrupt(r->run);
+    r->flow.feeds_upstream = false;
+    r->flow.upstream_abandoned = false;
+    script_run_feed_end(r->run, SCRIPT_UPSTREAM_BODY, "the middleware has failed");
+    if (r->service_model == NULL)
+        r->service_model = &no_service;
+    m->x.layer--;
+    m->next->is_awaited = true;
+}
+
+void module_next_on_failure(struct proxy_request *r)
+{
+    if (r->segment != NULL && r->run != NULL && r->modules->x.layer > 0 &&
+        !r->modules->next->is_awaited)
+        leave_layer(r);
+    if (module_next_is_awaited(r))
+        report_to_program(r, r);
+    else if (r->is_continuation)
+        report_to_program(r, *r->outer);
+}
+
+enum proxy_action module_next_pass_failure(struct proxy_request *r)
+{
+    r->modules->x.passes_failure = false;
+    r->failure = r->modules->next->failure;
+    return proxy_request_jump(r, PROXY_ERROR_HANDLER);
+}
+
 /* --- a nested request --- */
 
 /* totalTimeout covers all calls of next(). */
@@ -166,7 +235,7 @@ enum proxy_action module_next_enter(struct proxy_request *r)
     if (!r->down->request->no_body && !proxy_grpc_begin_nested(r, outer))
         return proxy_error_out_of_memory(r);
     if (proxy_request_has_middleware(outer) &&
-        module_bypass_is_found(r, r->modules->fetched_path, &detail)) {
+        module_bypass_is_found(r, outer->segment, r->modules->fetched_path, &detail)) {
         return proxy_error_reject(r, PROXY_CODE_PATH_GUARDED,
                                   "middleware changed the request to one with further guards",
                                   detail);

@@ -1,9 +1,9 @@
 /* Next segment: what follows middleware (docs/internals/design/module-api.md).
  *
- * A request runs one segment of its route's modules, with at most one middleware. If no
- * module follows, the same request goes on to its target. Further modules run as the inner request: a
- * nested one, which takes the place of the upstream. Either way, the middleware gets the result in
- * the response phase. Further calls of next() are nested requests too, made like a fetch(). */
+ * A request runs one segment of its route's modules: handlers, then layers. If no module follows
+ * the layer that has called next() last, the same request goes on to its target. Further modules run
+ * as the inner request: a nested one, which takes the place of the upstream. Either way, the layers
+ * get the result in the response phase. Further calls of next() are made like a fetch(). */
 #ifndef PROXY_REQUEST_MODULES_MODULE_NEXT_H
 #define PROXY_REQUEST_MODULES_MODULE_NEXT_H
 
@@ -16,6 +16,7 @@ struct module_next {
     struct str query;
     struct str stripped_prefix;
 
+    struct proxy_failure failure; /* see script_exchange.has_failure */
     bool is_awaited;              /* middleware waits for the response phase */
     struct script_routes *routes; /* see module_subrequest_end(); may be NULL */
 };
@@ -26,6 +27,15 @@ bool module_next_prepare(struct proxy_request *r) __attribute__((warn_unused_res
 /* Steps NEXT_SEGMENT and AWAIT_INNER. */
 enum proxy_action module_next_begin(struct proxy_request *r);
 enum proxy_action module_next_await(struct proxy_request *r);
+
+/* script_stream_ops.may_enter_layer */
+bool module_next_may_enter_layer(void *request);
+
+/* Part of step ERROR: prepares the layer that waits for r, if any, for r->failure. */
+void module_next_on_failure(struct proxy_request *r);
+
+/* Fails r like its service, whose failure the program has not caught. */
+enum proxy_action module_next_pass_failure(struct proxy_request *r);
 
 /* Completes the start of a nested request, which has its route. */
 enum proxy_action module_next_enter(struct proxy_request *r);

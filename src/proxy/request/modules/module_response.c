@@ -264,6 +264,8 @@ enum proxy_action module_response_apply(struct proxy_request *r)
                    : module_call_failed(r, PROXY_CODE_RESPONSE_MODIFIER_FAILED,
                                         "responseModifier failed");
     }
+    if (m->x.passes_failure)
+        return module_next_pass_failure(r);
     if (m->is_retrying)
         return module_retry_restart(r);
     if (m->outcome.responded)

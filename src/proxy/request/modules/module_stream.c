@@ -207,6 +207,7 @@ const struct script_stream_ops module_stream_flow = {
     .finish = finish,
     .disconnect = disconnect,
     .open_routes = module_subrequest_open,
+    .may_enter_layer = module_next_may_enter_layer,
     .choose_service = module_retry_choose_service,
     .pin_endpoint = module_retry_pin_endpoint,
     .endpoint_id = endpoint_id,

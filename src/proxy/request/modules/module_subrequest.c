@@ -166,7 +166,7 @@ static bool borrow_headers(struct arena *a, const struct http_headers *from,
 
 static bool is_nested(const struct module_subrequest *s)
 {
-    return s->rest != NULL && (s->rest->position & SCRIPT_POSITION_NEXT) != 0;
+    return s->rest != NULL && !module_continuation_is_detached(s->rest->saved);
 }
 
 static bool prepare_nested(struct module_subrequest *s, struct arena *a, struct http_headers *given)
@@ -217,7 +217,7 @@ static bool serve(void *user, struct exchange *x)
     r->outer = &s->parent->request;
     if (r->is_nested) {
         r->id = p->id;
-        r->is_inner = s->rest->position == SCRIPT_POSITION_NEXT;
+        r->is_inner = s->rest->position == SCRIPT_POSITION_INNER;
         r->is_further = !r->is_inner || p->request->is_further;
     }
     if (r->is_inner)
@@ -429,8 +429,9 @@ void module_subrequest_end(struct proxy_request *r)
 struct exchange *module_subrequest_open_inner(struct proxy_request *r,
                                               const struct http_client_request *q)
 {
-    const struct script_continuation at = {
-        .position = SCRIPT_POSITION_NEXT, .stripped = r->script->stripped, .has_handler = true};
+    const struct script_continuation at = {.position = SCRIPT_POSITION_INNER,
+                                           .layer = r->script->layer,
+                                           .stripped = r->script->stripped};
     struct script_routes *routes = module_subrequest_open(r);
     if (routes == NULL)
         return NULL;
@@ -466,7 +467,7 @@ const struct http_headers *module_subrequest_pass_trailers(struct proxy_request 
     if (rest != NULL)
         trailers = rest->end.headers.n > 0 ? &rest->end.headers : NULL;
     /* At the arena's limit the response lacks its status, which clients take for a failure. */
-    if (r->is_nested && !r->is_inner && trailers != NULL) {
+    if (r->is_continuation && !r->is_inner && trailers != NULL) {
         (void)!http_head_copy(&r->subrequest->parent->arena,
                               &(struct http_head){.headers = *trailers}, &r->subrequest->rest->end);
     }

@@ -35,6 +35,7 @@
 #include "proxy/request/modules/proxy_fallback.h"
 #include "proxy/request/modules/proxy_program.h"
 #include "proxy/request/observe/proxy_trace.h"
+#include "proxy/request/own_origin.h"
 #include "proxy/request/proxy_error.h"
 #include "script/script_log_fields.h"
 
@@ -124,6 +125,9 @@ void proxy_modules_reset_exchange(struct proxy_request *r)
     x->handles_body_error = false;
     x->used_partial = false;
     x->if_none_match = x->if_modified_since = (struct str){0};
+    x->layer = 0;
+    x->failure = (struct str){0};
+    x->has_failure = false;
     x->response_status = 0;
     x->response_sent = false;
     x->rejection = NULL;
@@ -151,6 +155,8 @@ static bool fill_exchange(struct proxy_request *r)
     x->query = r->query;
     x->host = head->authority;
     x->client_host = client_ip_host(r);
+    x->untrusted_host = own_origin_untrusted_host;
+    x->host_user = r;
     x->secure = client_ip_secure(r);
     x->certificate = proxy_mtls_certificate(r);
     x->tls_cipher = r->down->tls_cipher;
@@ -290,6 +296,8 @@ enum proxy_action proxy_modules_request_modified(struct proxy_request *r)
         return module_retry_without_range(r);
     if (m->outcome.status != SCRIPT_OK)
         return module_call_failed(r, PROXY_CODE_MODULE_FAILED, "module failed");
+    if (m->x.passes_failure)
+        return module_next_pass_failure(r);
     if (m->outcome.responded)
         return module_reject_or_respond(r);
     if (!apply_changes(r))
@@ -361,7 +369,7 @@ enum proxy_action proxy_modules_handle(struct proxy_request *r)
 {
     if (proxy_request_has_function(r, SCRIPT_REQUEST_HANDLER))
         return module_call_begin(r, SCRIPT_REQUEST_HANDLER);
-    if (r->is_continuation && !r->is_nested) {
+    if (r->is_continuation && r->segment == NULL) {
         return proxy_error_reject(r, PROXY_CODE_LOOP_DETECTED,
                                   "loop detected: a program fetched its request, but no service or "
                                   "handler follows it: " ADD_TARGET,

@@ -95,9 +95,10 @@ static bool has_effect(struct str tag)
     const size_t colon = str_index(tag, ':', 0);
     return str_eq(tag, STR("public")) ||
            (colon < tag.len &&
-            openapi_operation_is_among(str_slice(tag, 0, colon),
-                                       "accept docker drop-header fallback-route from-site guard "
-                                       "guard-source identity-header kubernetes openapi"));
+            openapi_operation_is_among(
+                str_slice(tag, 0, colon),
+                "accept application-modules docker drop-header fallback-route from-site guard "
+                "guard-source identity-header kubernetes openapi"));
 }
 
 static void add_tags(struct openapi_operation *op)
