@@ -183,6 +183,6 @@ test('a setting at the top level is sent to its place', async () => {
     assert.match(output, /:9: port: .*below the top-level key proxy\n/);
     const withoutSites = await check('upstream: localhost:3000\n');
     assert.equal(withoutSites.status, 1);
-    assert.match((await check('tcp: {port: 5432}\n')).output, /sites serve only HTTP.*write listeners: /);
+    assert.match((await check('tcp: {port: 5432}\n')).output, /sites serve only HTTP.*listeners.*write proxy: /);
     assert.match(withoutSites.output, /:1: upstream: unknown key; .*in a site, write upstream: /);
 });

@@ -218,9 +218,10 @@ static void report_unknown(const char *map, const char *path, struct str name, s
 {
     const struct keys_key *suggested = find_suggestion(map, name);
     const char *advice = find_advice(path);
+    const bool is_beside_sites = *map == '\0' && r->origins != NULL;
     if (advice != NULL) {
         report_unknown_key(r, path, NULL, advice);
-    } else if (suggested != NULL) {
+    } else if (suggested != NULL && (!is_beside_sites || keys_is_guard(suggested))) {
         const char *known = suggested->alias != NULL ? suggested->alias : suggested->path;
         report_unknown_key(r, path, is_child_of(known, map) ? keys_last_name(known) : known, "");
     } else if (*map == '\0') {

@@ -219,10 +219,9 @@ static const struct site_examples_row ROWS[] = {
     {.note = "the access log is off by default; turning it off for a single site is not supported",
      .words = "log.false log.off logs.false logs.off logging.false logging.off access_log.false "
               "access_log.off"},
-    {.top = "listeners: [{name: db, port: 5432, protocol: tcp, namespaces: [default]}]",
-     .note =
-         "sites serve only HTTP; TCP and UDP take a listener, its port in proxy.listener_ports, a "
-         "service and a route",
+    {.top = "proxy: {listener_ports: [\"5432\"]}",
+     .note = "sites serve only HTTP; TCP and UDP take entries in listeners, services and routes, "
+             "and an allowed port",
      .words = "tcp udp stream streams layer4"},
     {.top = "log_level: debug", .words = "error_log log.level logging.level"},
     {.top = "proxy: {trusted_proxies: [10.0.0.0/8]}",
