@@ -107,7 +107,7 @@ function lists(): Promise<void> {
     return compareSizes(lines, scaled(20000), async (gateway, from, to) => {
         const key = (i: number): object => ({ id: `key:${i.toString(16).padStart(64, '0')}`, collection: 'keys', data: { caller: `c${i}` } });
         for (let first = from; first < to; first += 20000)
-            await fill(gateway, { collections: [{ name: 'keys', visibility: 'private' }], documents: range(Math.min(20000, to - first), (i) => key(first + i)) });
+            await fill(gateway, { collections: [{ name: 'keys', visibility: 'public' }], documents: range(Math.min(20000, to - first), (i) => key(first + i)) });
     });
 }
 
