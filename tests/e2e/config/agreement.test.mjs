@@ -14,8 +14,9 @@ import { seeded } from '../lib/seeded.mjs';
 
 // Only files that make an idle server contact nobody, and open no port.
 const IS_ACTIVE = /health|discover|dns01|oidc|jwt|schedules|listeners|^ {2}\S*:\d+|^(?!sites:|services:|secrets:|modules:|routes:)\w/m;
+const NEEDS_MORE = /\.\/|File:|[sS]ecret|credentials|service:/; // files or resources of its page
 const FILES = [...examplePages(), ...pagesIn('docs/getting-started')].flatMap((page) => blocksOf(readFileSync(page, 'utf8')))
-    .filter(({ fence, text }) => /^yaml($| file=)/.test(fence) && /^sites:/m.test(text) && !IS_ACTIVE.test(text))
+    .filter(({ fence, text }) => /^yaml($| file=)/.test(fence) && /^sites:/m.test(text) && !IS_ACTIVE.test(text) && !NEEDS_MORE.test(text))
     .map(({ text }) => text.replace(/example\.(com|org|net)/g, 'example.localhost'));
 
 const dir = exampleProject('*.example.localhost');
@@ -73,7 +74,7 @@ const EDITS = [
 test("mutations of the manual's files", async (t) => {
     const random = seeded(Number(process.env.SEED ?? 1));
     const outcomes = {};
-    assert.ok(FILES.length > 30);
+    assert.ok(FILES.length > 15);
     for (let i = 0; i < Number(process.env.MUTATIONS ?? 6); i++) {
         const lines = random.pick(FILES).trimEnd().split('\n');
         const at = random.below(lines.length);
