@@ -226,7 +226,7 @@ export class MiddlewareCall {
     }
 
     #receive(response: Response): void {
-        const failure = this.failureOf(response);
+        const failure = response.status >= 400 ? this.failure() : undefined;
         this.#phase = Phase.Response;
         if (failure === undefined) this.#first?.resolve(response);
         else this.#first?.reject(failure);
@@ -234,8 +234,8 @@ export class MiddlewareCall {
         if (this.hasResult) this.#finish();
     }
 
-    // Returns the error with which next() rejects instead of giving that response, if any.
-    protected failureOf(_response: Response): unknown {
+    // Returns the error with which next() rejects instead of giving an error response, if any.
+    protected failure(): unknown {
         return undefined;
     }
 
@@ -443,7 +443,8 @@ export class MiddlewareCall {
 
     disconnect(reason: Error): void {
         this.snapshot();
-        for (let call: MiddlewareCall | undefined = this; call !== undefined; call = call.#outer) if (call.#running !== undefined) keepUntilSettled(this.state.handle, call.#running);
-        this.abort(reason);
+        if (this.#running !== undefined) keepUntilSettled(this.state.handle, this.#running);
+        this.#rejectFirst(reason);
+        this.#outer?.disconnect(reason);
     }
 }

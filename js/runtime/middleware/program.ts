@@ -79,8 +79,8 @@ export class ProgramCall extends MiddlewareCall {
         return error;
     }
 
-    protected override failureOf(response: Response): unknown {
-        const text = this.#program.hasService && response.status >= 400 ? host.failure(this.state.handle) : undefined;
+    protected override failure(): unknown {
+        const text = this.#program.hasService ? host.failure(this.state.handle) : undefined;
         return text === undefined ? undefined : this.#noteFailure(new TypeError(text));
     }
 
