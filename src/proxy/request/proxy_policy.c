@@ -389,3 +389,20 @@ void proxy_policy_log(const struct proxy_request *r, struct access_record *recor
     for (policy_mask left = r->policy->hooks[POLICY_LOG]; left != 0;)
         next(r, &left).type->log(r, record);
 }
+
+void proxy_policy_restart(struct proxy_request *r)
+{
+    policy_mask later = 0;
+    for (enum policy_hook phase = POLICY_CONTENT; phase < POLICY_PHASE_COUNT; phase++)
+        later |= r->policy->hooks[phase];
+    while (later != 0) {
+        const unsigned id = policy_type_next(&later);
+        const struct policy_type *t = r->policy->table->types[id];
+        void *state = proxy_policy_state(r, id);
+        if (state == NULL)
+            continue;
+        if (t->finish != NULL)
+            t->finish(r, state);
+        r->policy_slots[id] = NULL;
+    }
+}

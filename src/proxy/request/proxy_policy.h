@@ -146,4 +146,7 @@ static inline void proxy_policy_send_end(struct proxy_request *r,
 /* Releases the request slots and the caller. Requires r->policy. */
 void proxy_policy_finish(struct proxy_request *r);
 
+/* Lets the policies that run after the modules start over. Requires r->policy. */
+void proxy_policy_restart(struct proxy_request *r);
+
 #endif

@@ -122,6 +122,7 @@ struct trusted_proxies_claims;
     X(CLOSED, proxy_end_wait, true)                                                                \
                                                                                                    \
     X(BACKOFF, proxy_attempt_backoff, true)              /* then ATTEMPT */                        \
+    X(REPEAT, module_retry_repeat, true)                 /* then START_MODULES */                  \
     X(AWAIT_INNER, module_next_await, true)              /* then the responseModifiers */          \
     X(HOLD_RESPONSE, early_response_hold, true)          /* then the guards */                     \
     X(RELEASE_RESPONSE, early_response_release, true)    /* then the way back */                   \

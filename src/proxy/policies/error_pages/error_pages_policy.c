@@ -188,7 +188,7 @@ static enum proxy_action send_body(struct error_pages_request *s, struct str typ
     struct http_headers all;
     if (s->is_failure && !proxy_response_error_headers(r, &own))
         return on_no_memory(s);
-    if (module_next_is_awaited(r)) {
+    if (module_state_is_awaited(r)) {
         return describe_body(r, &own, type) ? proxy_response_from_gateway(r, s->status, &own, body)
                                             : on_no_memory(s);
     }
@@ -336,7 +336,7 @@ static enum proxy_action load(struct error_pages_request *s, enum source source,
 static bool gets_page(const struct proxy_request *r)
 {
     const struct http_headers *headers =
-        module_next_is_awaited(r) ? &r->headers : &r->down->request->headers;
+        module_state_is_awaited(r) ? &r->headers : &r->down->request->headers;
     return config_of(r)->is_for_all_clients || accept_prefers(headers, STR("text/html"), JSON_TYPE);
 }
 
@@ -381,7 +381,7 @@ static struct error_pages_request *create_state(struct proxy_request *r, uint16_
     *s = (struct error_pages_request){.r = r,
                                       .step = r->step,
                                       .status = status,
-                                      .is_for_middleware = module_next_is_awaited(r),
+                                      .is_for_middleware = module_state_is_awaited(r),
                                       .source = SOURCE_NONE};
     (void)snprintf(s->status_text, sizeof(s->status_text), "%u", (unsigned)status);
     return s;
@@ -413,7 +413,7 @@ static enum proxy_action on_error(struct proxy_request *r, const void *config)
     const bool is_failure = r->failure.status != 0;
     const uint16_t status = is_failure ? r->failure.status : r->response.head.status;
     (void)config;
-    if (s != NULL && s->is_for_middleware == module_next_is_awaited(r)) {
+    if (s != NULL && s->is_for_middleware == module_state_is_awaited(r)) {
         /* A request gets one try, and its middleware another. It may fail again while it waits. */
         const bool is_same =
             s->step == r->step && s->is_failure == is_failure && s->status == status;

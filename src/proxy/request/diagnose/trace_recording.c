@@ -254,7 +254,7 @@ static void add_module(struct proxy_request *r, struct trace_recording *t, struc
     set_outcome(r, action, &s);
     if (action == PROXY_JUMP && r->step == PROXY_MODULE_RESPONSE)
         s.status = x->response_status != 0 ? x->response_status : 200;
-    if (action == PROXY_JUMP && r->step == PROXY_START_MODULES)
+    if (action == PROXY_JUMP && (r->step == PROXY_START_MODULES || r->step == PROXY_REPEAT))
         s.outcome = "retried";
     if (t->step < PROXY_ATTEMPT)
         update(t, &t->request, &x->request_headers, &s);
@@ -465,7 +465,7 @@ void trace_recording_after(struct proxy_request *r, enum proxy_step step, enum p
 {
     struct trace_recording *t = trace_recording_of(r);
     if (step == PROXY_AWAIT_INNER && action != PROXY_SUSPEND)
-        adopt(t, module_next_inner(r));
+        adopt(t, module_state_inner(r));
     if (action == PROXY_NEXT && pipeline[step].continues)
         t->step = (enum proxy_step)(step + 1);
     else if (action != PROXY_SUSPEND)

@@ -350,7 +350,7 @@ enum proxy_action proxy_response_error(struct proxy_request *r)
     if (r->down->head_sent)
         return proxy_request_abort(r, EXCHANGE_CANCELED);
     module_next_on_failure(r);
-    if (module_next_is_awaited(r)) {
+    if (module_state_is_awaited(r)) {
         if (f->code == PROXY_CODE_CREDENTIAL_REVOKED) /* no further call may have that caller */
             r->modules->next->is_awaited = false;
         /* Middleware that has stopped waiting needs no page. */
@@ -396,7 +396,7 @@ enum proxy_action proxy_response_send_error(struct proxy_request *r)
     if (f->rejection != NULL && !module_reject_complete(r, &own, is_formatted ? NULL : &body))
         return proxy_error_out_of_memory(r);
     const bool has_headers = add_failure_headers(r, &own);
-    if (module_next_is_awaited(r))
+    if (module_state_is_awaited(r))
         return begin_error(r, &own, body);
     /* Policies and global headers may replace any of them. */
     if (!has_headers || !proxy_headers_local_response(r, f->status, &own, &headers))

@@ -2,7 +2,7 @@
 #ifndef PROXY_REQUEST_MODULES_MODULE_BODIES_H
 #define PROXY_REQUEST_MODULES_MODULE_BODIES_H
 
-#include "proxy/request/modules/module_call.h"
+#include "proxy/request/modules/module_state.h"
 
 /* Returns the Content-Encoding, or empty. */
 struct str module_bodies_coding(const struct http_headers *headers);

@@ -5,8 +5,8 @@
 #include "proxy/request/forward/proxy_attempt.h"
 #include "proxy/request/forward/proxy_upload.h"
 #include "proxy/request/modules/json_body.h"
-#include "proxy/request/modules/module_call.h"
 #include "proxy/request/modules/module_memory.h"
+#include "proxy/request/modules/module_state.h"
 #include "proxy/request/proxy_error.h"
 
 enum { RESERVE_MAX = 512 * 1024 };

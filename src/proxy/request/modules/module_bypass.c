@@ -3,7 +3,7 @@
 #include "core/credentials/credential.h"
 #include "proxy/catalog/catalog_lookup.h"
 #include "proxy/catalog/catalog_route.h"
-#include "proxy/request/modules/module_next.h"
+#include "proxy/request/modules/module_state.h"
 #include "proxy/request/proxy_ambiguity.h"
 #include "proxy/request/proxy_error.h"
 #include "proxy/request/proxy_guards.h"

@@ -5,12 +5,12 @@
 #include "proxy/request/modules/module_bodies.h"
 #include "proxy/request/modules/module_error.h"
 #include "proxy/request/modules/module_memory.h"
-#include "proxy/request/modules/module_retry.h"
+#include "proxy/request/modules/proxy_program.h"
 #include "proxy/request/observe/proxy_trace.h"
 #include "proxy/request/proxy_error.h"
 #include "proxy/request/proxy_state.h"
 
-enum { ERROR_TEXT_MAX = 4096 };
+enum { ERROR_TEXT_MAX = 4096, REPEATS_MAX = 8 };
 
 struct str module_call_proto(uint8_t version)
 {
@@ -117,6 +117,14 @@ static enum proxy_action fail_by_shortage(struct proxy_request *r, struct proxy_
     return proxy_error_fail(r, f);
 }
 
+/* The position of a continuation is valid only in its own program. */
+static bool can_repeat(const struct proxy_request *r)
+{
+    const struct proxy_modules *m = r->modules;
+    return m->saved != NULL && m->retries == 0 && m->repeats < REPEATS_MAX && !r->is_continuation &&
+           proxy_program_is_available(r);
+}
+
 enum proxy_action module_call_failed(struct proxy_request *r, enum proxy_code code,
                                      const char *text)
 {
@@ -150,8 +158,8 @@ enum proxy_action module_call_failed(struct proxy_request *r, enum proxy_code co
     case SCRIPT_SHED:
         return module_call_shed(r, 1);
     case SCRIPT_STRANDED:
-        if (o->is_repeatable && module_retry_can_repeat(r))
-            return module_retry_repeat(r);
+        if (o->is_repeatable && can_repeat(r))
+            return proxy_request_jump(r, PROXY_REPEAT);
         f.code = PROXY_CODE_MODULE_RELOADED;
         f.message = "module was reloaded during the request";
         f.retry_after_s = 1;

@@ -3,49 +3,7 @@
 #ifndef PROXY_REQUEST_MODULES_MODULE_CALL_H
 #define PROXY_REQUEST_MODULES_MODULE_CALL_H
 
-#include "core/base/body_growth.h"
-#include "proxy/request/proxy_request.h"
-#include "script/script.h"
-
-struct first_event;
-struct module_continuation;
-struct module_events;
-struct module_next;
-struct module_restart;
-struct module_retry;
-struct module_websocket;
-
-struct proxy_modules {
-    struct proxy_request *request;
-    uint64_t probe;              /* key of the circuit breaker that this request probes; 0: none */
-    struct script_waiter waiter; /* waits for the program's top-level code */
-    struct arena arena;          /* for what modules add, except bodies */
-    struct script_exchange x;
-    struct buf sent_bodies[SCRIPT_SIDE_COUNT]; /* module-written bodies that are being sent */
-    bool pending;                              /* a call is in progress */
-    bool is_partial;                           /* the upstream sent a partial body (206) */
-    bool has_passed_modifiers;                 /* no requestModifier responded or failed */
-    bool has_chosen_service;                   /* since the last retry */
-    bool is_retrying;                          /* the current call has asked for a retry */
-    uint8_t repeats;                           /* on a new instance, after a call was stranded */
-    struct module_retry *saved;                /* NULL: the modules never retry */
-    struct first_event *opening;               /* NULL: no response was withheld */
-    struct module_events *events;              /* NULL: the response is not watched */
-    struct module_websocket *websocket;        /* NULL: they use none of the request's */
-    struct module_restart *event_stream;       /* NULL: the response carries none */
-    struct module_next *next;                  /* NULL: the program has no middleware */
-    struct str client_range; /* its Range, until the request starts over without */
-    struct script_outcome outcome;
-    enum script_shortage shortage; /* of that call */
-    /* Only in a continuation: its parent's state, and the path that the program has fetched. */
-    const struct module_continuation *continuation;
-    struct str fetched_path;
-    /* See module_memory.h. */
-    struct body_claim *claim; /* may be NULL */
-    size_t reserved;          /* for the body that is being read; 0: nothing */
-    struct body_wait waited;  /* by that body */
-    bool awaits_memory;
-};
+#include "proxy/request/modules/module_state.h"
 
 #define MODULE_CALL_CPU_MESSAGE    "module exceeded its CPU time limit"
 #define MODULE_CALL_MEMORY_MESSAGE "module exceeded its memory limit"

@@ -3,23 +3,7 @@
 #ifndef PROXY_REQUEST_MODULES_MODULE_CANARY_H
 #define PROXY_REQUEST_MODULES_MODULE_CANARY_H
 
-#include "core/shm/node_canaries.h"
-#include "proxy/request/proxy_request.h"
-
-/* Lives in the request's arena. It holds copies, because the request may outlive the catalog's
- * canary. */
-struct module_canary {
-    uint64_t key;
-    struct str module;
-    struct str version_of;
-    struct verdict_limits limits;
-    double share;        /* 0 to 1 */
-    uint64_t caller;     /* a hash */
-    uint64_t latency_ns; /* until the response headers; 0: there are none yet */
-    bool is_canary;
-    bool is_warm; /* the JavaScript engine has warmed up, so times are measured */
-    bool failed;  /* a module caused a failure */
-};
+#include "proxy/request/modules/module_state.h"
 
 /* Returns the canary's program (borrowed) if the request is selected for it, or NULL for the base
  * program. Requires a route with a canary. */

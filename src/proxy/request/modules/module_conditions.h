@@ -4,7 +4,7 @@
 #ifndef PROXY_REQUEST_MODULES_MODULE_CONDITIONS_H
 #define PROXY_REQUEST_MODULES_MODULE_CONDITIONS_H
 
-#include "proxy/request/modules/module_call.h"
+#include "proxy/request/modules/module_state.h"
 
 /* Returns true if the modules have set a Range other than the client's. */
 bool module_conditions_has_own_range(const struct proxy_request *r);

@@ -3,16 +3,17 @@
 #include "proxy/catalog/catalog_identity.h"
 #include "proxy/catalog/catalog_route.h"
 #include "proxy/policy_api/policy_caller.h"
+#include "proxy/request/forward/proxy_grpc.h"
 #include "proxy/request/forward/proxy_headers.h"
 #include "proxy/request/forward/proxy_upload.h"
 #include "proxy/request/modules/module_buffer.h"
 #include "proxy/request/modules/module_bypass.h"
 #include "proxy/request/modules/module_call.h"
-#include "proxy/request/modules/module_next.h"
-#include "proxy/request/modules/proxy_fallback.h"
+#include "proxy/request/modules/module_state.h"
 #include "proxy/request/observe/proxy_series.h"
 #include "proxy/request/proxy_backend.h"
 #include "proxy/request/proxy_error.h"
+#include "script/script_log_fields.h"
 #include "script/script_quotas.h"
 
 struct module_continuation {
@@ -126,7 +127,7 @@ struct module_continuation *module_continuation_save(const struct proxy_request 
     c->hides_client = x->hides_client;
     c->route = catalog_route_ref(r->route);
     c->program = route_modules_ref(r->program);
-    c->policy = policy_ref(proxy_fallback_own_policy(r));
+    c->policy = policy_ref(module_state_own_policy(r));
     c->caller = r->caller != NULL ? policy_caller_ref(r->caller) : NULL;
     c->quotas = script_quotas_ref(x->quotas);
     c->default_timeout_ms = x->default_timeout_ms;
@@ -256,6 +257,40 @@ static enum proxy_action bind_service(struct proxy_request *r, const struct modu
     return PROXY_NEXT;
 }
 
+/* totalTimeout covers all calls of next(). */
+static void set_deadline(struct proxy_request *r, const struct proxy_request *origin)
+{
+    const int64_t total_ns = proxy_backend_total_timeout_ns(r);
+    const int64_t left_ns = total_ns - (int64_t)(proxy_request_now(r) - origin->times.begin_ns);
+    proxy_request_deadline_clear(r);
+    if (total_ns > 0)
+        proxy_request_deadline_set(r, left_ns > 0 ? left_ns : 1);
+}
+
+/* Completes the start of a nested request, which has its route. */
+static enum proxy_action enter_nested(struct proxy_request *r)
+{
+    struct proxy_request *outer = *r->outer;
+    const struct proxy_request *origin = proxy_request_origin(r);
+    struct str detail = {0};
+    if (origin == NULL)
+        return proxy_request_abort(r, EXCHANGE_CANCELED);
+    set_deadline(r, origin);
+    if (r->is_inner && r->functions != 0 && r->proxy->options.access_log != NULL)
+        r->modules->x.log_fields = script_log_fields_share(&outer->script->log_fields);
+    if (outer->canary != NULL) /* it only collects failures */
+        r->canary = arena_alloc(&r->down->arena, sizeof(*r->canary));
+    if (!r->down->request->no_body && !proxy_grpc_begin_nested(r, outer))
+        return proxy_error_out_of_memory(r);
+    if (proxy_request_has_middleware(outer) &&
+        module_bypass_is_found(r, outer->segment, r->modules->fetched_path, &detail)) {
+        return proxy_error_reject(r, PROXY_CODE_PATH_GUARDED,
+                                  "middleware changed the request to one with further guards",
+                                  detail);
+    }
+    return PROXY_NEXT;
+}
+
 enum proxy_action module_continuation_begin(struct proxy_request *r,
                                             const struct module_continuation *c)
 {
@@ -267,7 +302,7 @@ enum proxy_action module_continuation_begin(struct proxy_request *r,
     if (action == PROXY_NEXT)
         action = proxy_upload_check_length(r);
     if (action == PROXY_NEXT && r->is_nested)
-        action = module_next_enter(r);
+        action = enter_nested(r);
     else if (action == PROXY_NEXT)
         action = module_bypass_check(r, r->modules->fetched_path, c->method);
     if (action != PROXY_NEXT)

@@ -3,7 +3,7 @@
 #include "core/codec/http/cookie.h"
 #include "core/codec/url.h"
 #include "proxy/request/forward/proxy_identity.h"
-#include "proxy/request/modules/module_call.h"
+#include "proxy/request/modules/module_state.h"
 
 enum { COOKIES_MAX = 200 }; /* merged one by one; browsers keep about 180 for a host */
 

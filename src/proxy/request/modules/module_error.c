@@ -3,7 +3,7 @@
 #include "core/shm/node_logs.h"
 #include "core/shm/node_segment.h"
 #include "proxy/catalog/catalog_route.h"
-#include "proxy/request/modules/module_canary.h"
+#include "proxy/request/modules/module_state.h"
 #include "proxy/request/observe/proxy_trace.h"
 #include "proxy/request/proxy_error.h"
 

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 
 #include "core/base/mem.h"
-#include "proxy/request/modules/module_call.h"
 #include "proxy/request/modules/module_restart.h"
+#include "proxy/request/modules/module_state.h"
 #include "script/host/host_pubsub_events.h"
 
 static void abort_response(struct proxy_request *r)

@@ -19,9 +19,9 @@
 #include "proxy/request/forward/proxy_grpc.h"
 #include "proxy/request/modules/module_bodies.h"
 #include "proxy/request/modules/module_buffer.h"
-#include "proxy/request/modules/module_call.h"
 #include "proxy/request/modules/module_error.h"
 #include "proxy/request/modules/module_memory.h"
+#include "proxy/request/modules/module_state.h"
 #include "proxy/request/proxy_error.h"
 #include "proxy/request/proxy_policy.h"
 
@@ -129,6 +129,7 @@ bool module_events_begin(struct proxy_request *r)
     if (w == NULL)
         return false;
     r->modules->events = w;
+    r->modules->held_events = &w->held;
     w->watch = r->modules->x.watch;
     redact_headers(&response->head.headers, w->watch.secret);
     if (response->head.no_body || response->head.ends_message || response->head.status == 101)
@@ -415,11 +416,6 @@ enum proxy_action module_events_relay(struct proxy_request *r)
 const struct buf *module_events_last(const struct module_events *w)
 {
     return w != NULL && w->has_last ? &w->last : NULL;
-}
-
-size_t module_events_held(const struct module_events *w)
-{
-    return w->held.len;
 }
 
 void module_events_report(const struct module_events *w, char out[MODULE_EVENTS_REPORT_SIZE])

@@ -26,9 +26,6 @@ void module_events_report(const struct module_events *w, char out[MODULE_EVENTS_
  * was too large. w may be NULL. */
 const struct buf *module_events_last(const struct module_events *w);
 
-/* Returns the size of the events that have not been sent yet. */
-size_t module_events_held(const struct module_events *w);
-
 /* Releases the buffers. w may be NULL. */
 void module_events_finish(struct module_events *w);
 

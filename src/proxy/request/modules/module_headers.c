@@ -1,7 +1,7 @@
 #include "proxy/request/modules/module_headers.h"
 
 #include "proxy/policy_api/header_names.h"
-#include "proxy/request/modules/module_call.h"
+#include "proxy/request/modules/module_state.h"
 
 /* The forwarded list borrows the names of the received one. */
 static bool is_received(const struct http_headers *received, const struct http_header *f)

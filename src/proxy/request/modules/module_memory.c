@@ -2,9 +2,7 @@
 
 #include "config/model/model.h"
 #include "proxy/catalog/catalog_route.h"
-#include "proxy/request/modules/module_call.h"
-#include "proxy/request/modules/module_events.h"
-#include "proxy/request/modules/module_next.h"
+#include "proxy/request/modules/module_state.h"
 #include "proxy/request/proxy_error.h"
 
 enum { RETRY_AFTER_S = 2 };
@@ -21,7 +19,7 @@ static size_t held(const struct proxy_request *r)
     return (has_request ? r->upload.buffer.len : 0) + r->response.buffer.len +
            m->x.request_body.written.len + m->x.upstream_body.written.len + m->x.response_body.len +
            m->sent_bodies[SCRIPT_REQUEST_BODY].len + m->sent_bodies[SCRIPT_UPSTREAM_BODY].len +
-           (m->events != NULL ? module_events_held(m->events) : 0);
+           (m->held_events != NULL ? m->held_events->len : 0);
 }
 
 size_t module_memory_limit(const struct proxy_request *r, size_t len, size_t max)
@@ -65,7 +63,7 @@ static const struct proxy_request *outer_of(const struct proxy_request *r)
 
 static const struct proxy_request *inner_of(const struct proxy_request *r)
 {
-    return r->has_inner ? module_next_inner(r) : NULL;
+    return r->has_inner ? module_state_inner(r) : NULL;
 }
 
 bool module_memory_is_admitted(void *request)

@@ -1,8 +1,6 @@
 #include "proxy/request/modules/module_next.h"
 
-#include "core/base/time_units.h"
 #include "http/client/http_client.h"
-#include "http/exchange_pipe.h"
 #include "proxy/request/forward/proxy_attempt.h"
 #include "proxy/request/forward/proxy_grpc.h"
 #include "proxy/request/forward/proxy_headers.h"
@@ -11,13 +9,10 @@
 #include "proxy/request/modules/module_bypass.h"
 #include "proxy/request/modules/module_canary.h"
 #include "proxy/request/modules/module_continuation.h"
-#include "proxy/request/modules/module_stream.h"
 #include "proxy/request/modules/module_subrequest.h"
 #include "proxy/request/observe/proxy_access_log.h"
 #include "proxy/request/observe/proxy_series.h"
-#include "proxy/request/proxy_backend.h"
 #include "proxy/request/proxy_error.h"
-#include "script/script_log_fields.h"
 
 static char none[] = "";
 static const struct model_service no_service = {.ns = none, .name = none};
@@ -35,8 +30,6 @@ bool module_next_prepare(struct proxy_request *r)
     m->next->stripped_prefix = r->stripped_prefix;
     return r->is_nested || http_head_copy_list(&r->down->arena, &r->headers, &m->next->prepared);
 }
-
-/* --- the outer request --- */
 
 /* Returns true if the request can go on by itself. A response that replaces the upstream's would
  * have to close its connection first, and a folder takes the method from the received head. */
@@ -73,6 +66,23 @@ static bool open_inner(struct proxy_request *r)
     return r->attempt.up != NULL;
 }
 
+void module_next_abandon_upstream(struct proxy_request *r)
+{
+    static const char text[] = "module did not wait for the upstream";
+    if (proxy_request_has_middleware(r) && r->step < PROXY_NEXT_SEGMENT)
+        return; /* that step sees the flag */
+    r->flow.upstream_abandoned = false;
+    if (r->step != PROXY_AWAIT && r->step != PROXY_BACKOFF && r->step != PROXY_AWAIT_INNER &&
+        !module_state_is_awaited(r) && !module_buffer_awaits_response(r))
+        return;
+    proxy_request_timer_clear(r);
+    r->failure = (struct proxy_failure){.code = PROXY_CODE_UPSTREAM_CANCELED,
+                                        .status = proxy_code_status(PROXY_CODE_UPSTREAM_CANCELED),
+                                        .message = text,
+                                        .detail = str_of(text)};
+    r->step = PROXY_ERROR_HANDLER;
+}
+
 enum proxy_action module_next_begin(struct proxy_request *r)
 {
     r->modules->next->is_awaited = r->segment->layers > 0;
@@ -85,19 +95,13 @@ enum proxy_action module_next_begin(struct proxy_request *r)
     proxy_series_leave_service(r);
     proxy_request_deadline_clear(r);
     if (r->flow.upstream_abandoned) {
-        module_stream_abandon_upstream(r);
+        module_next_abandon_upstream(r);
         return PROXY_JUMP;
     }
     if (!open_inner(r))
         return proxy_error_out_of_memory(r);
     proxy_upload_begin(r);
     return proxy_request_jump(r, PROXY_AWAIT_INNER);
-}
-
-struct proxy_request *module_next_inner(const struct proxy_request *r)
-{
-    const struct exchange *x = r->attempt.up != NULL ? exchange_pipe_peer(r->attempt.up) : NULL;
-    return x != NULL && !x->done ? x->user : NULL;
 }
 
 /* The client's request is logged, measured and judged once. */
@@ -124,7 +128,7 @@ enum proxy_action module_next_await(struct proxy_request *r)
     struct proxy_attempt *a = &r->attempt;
     if (a->head == NULL)
         return a->failed ? proxy_attempt_raise(r) : PROXY_SUSPEND;
-    const struct proxy_request *inner = module_next_inner(r);
+    const struct proxy_request *inner = module_state_inner(r);
     const struct http_head *head = a->head;
     a->head = &r->response.head; /* the inner request may end before the modules do */
     if (!http_head_copy(&r->down->arena, head, &r->response.head) ||
@@ -195,7 +199,7 @@ void module_next_on_failure(struct proxy_request *r)
     if (r->segment != NULL && r->run != NULL && r->modules->x.layer > 0 &&
         !r->modules->next->is_awaited)
         leave_layer(r);
-    if (module_next_is_awaited(r))
+    if (module_state_is_awaited(r))
         report_to_program(r, r);
     else if (r->is_continuation)
         report_to_program(r, *r->outer);
@@ -206,39 +210,4 @@ enum proxy_action module_next_pass_failure(struct proxy_request *r)
     r->modules->x.passes_failure = false;
     r->failure = r->modules->next->failure;
     return proxy_request_jump(r, PROXY_ERROR_HANDLER);
-}
-
-/* --- a nested request --- */
-
-/* totalTimeout covers all calls of next(). */
-static void set_deadline(struct proxy_request *r, const struct proxy_request *origin)
-{
-    const int64_t total_ns = proxy_backend_total_timeout_ns(r);
-    const int64_t left_ns = total_ns - (int64_t)(proxy_request_now(r) - origin->times.begin_ns);
-    proxy_request_deadline_clear(r);
-    if (total_ns > 0)
-        proxy_request_deadline_set(r, left_ns > 0 ? left_ns : 1);
-}
-
-enum proxy_action module_next_enter(struct proxy_request *r)
-{
-    struct proxy_request *outer = *r->outer;
-    const struct proxy_request *origin = proxy_request_origin(r);
-    struct str detail = {0};
-    if (origin == NULL)
-        return proxy_request_abort(r, EXCHANGE_CANCELED);
-    set_deadline(r, origin);
-    if (r->is_inner && r->functions != 0 && r->proxy->options.access_log != NULL)
-        r->modules->x.log_fields = script_log_fields_share(&outer->script->log_fields);
-    if (outer->canary != NULL) /* it only collects failures */
-        r->canary = arena_alloc(&r->down->arena, sizeof(*r->canary));
-    if (!r->down->request->no_body && !proxy_grpc_begin_nested(r, outer))
-        return proxy_error_out_of_memory(r);
-    if (proxy_request_has_middleware(outer) &&
-        module_bypass_is_found(r, outer->segment, r->modules->fetched_path, &detail)) {
-        return proxy_error_reject(r, PROXY_CODE_PATH_GUARDED,
-                                  "middleware changed the request to one with further guards",
-                                  detail);
-    }
-    return PROXY_NEXT;
 }

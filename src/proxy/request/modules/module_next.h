@@ -9,18 +9,6 @@
 
 #include "proxy/request/modules/module_call.h"
 
-/* The state of a request whose program has middleware. It lives in the request's arena. */
-struct module_next {
-    /* Unless it is nested: the request before any module. */
-    struct http_headers prepared;
-    struct str query;
-    struct str stripped_prefix;
-
-    struct proxy_failure failure; /* see script_exchange.has_failure */
-    bool is_awaited;              /* middleware waits for the response phase */
-    struct script_routes *routes; /* see module_subrequest_end(); may be NULL */
-};
-
 /* Part of step START_MODULES. Returns false at the arena's limit. */
 bool module_next_prepare(struct proxy_request *r) __attribute__((warn_unused_result));
 
@@ -37,19 +25,11 @@ void module_next_on_failure(struct proxy_request *r);
 /* Fails r like its service, whose failure the program has not caught. */
 enum proxy_action module_next_pass_failure(struct proxy_request *r);
 
-/* Completes the start of a nested request, which has its route. */
-enum proxy_action module_next_enter(struct proxy_request *r);
-
-/* Returns the inner request of r, or NULL if none is running. */
-struct proxy_request *module_next_inner(const struct proxy_request *r);
-
-static inline bool module_next_is_awaited(const struct proxy_request *r)
-{
-    return r->segment != NULL && r->run != NULL && r->modules != NULL &&
-           r->modules->next->is_awaited;
-}
-
 /* Returns the status of r->response.head for statistics, where a failed gRPC call is no 200. */
 uint16_t module_next_status(const struct proxy_request *r);
+
+/* Stops waiting for the upstream because the modules have a response already. The request continues
+ * at ERROR_HANDLER, which collects that response. */
+void module_next_abandon_upstream(struct proxy_request *r);
 
 #endif

@@ -11,7 +11,7 @@ static inline bool module_response_is_awaited(const struct proxy_request *r)
     if (r->run == NULL || !proxy_request_has_function(r, SCRIPT_RESPONSE_MODIFIER))
         return false;
     return proxy_request_has_middleware(r)
-               ? module_next_is_awaited(r)
+               ? module_state_is_awaited(r)
                : r->script->upstream_status == 0 && r->failure.status == 0;
 }
 

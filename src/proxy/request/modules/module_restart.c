@@ -8,7 +8,7 @@
 #include "core/codec/json/json.h"
 #include "proxy/catalog/catalog_canary.h"
 #include "proxy/catalog/catalog_route.h"
-#include "proxy/request/modules/proxy_fallback.h"
+#include "proxy/request/modules/module_state.h"
 #include "script/modules/script_reload.h"
 
 /* Clients that are told to reconnect do so at once. So the connections close in batches, which
@@ -65,7 +65,7 @@ static struct key key_of(const struct proxy_request *r, const struct module_rest
     struct key key = {.route = r->route, .program = r->program, .kind = kind};
     if (catalog_route_is_current(r->route)) {
         key.policies = namespace_policies(r->route);
-        key.was_changed = proxy_fallback_own_policy(r) != catalog_route_policy(r->route);
+        key.was_changed = module_state_own_policy(r) != catalog_route_policy(r->route);
     }
     return key;
 }

@@ -4,23 +4,21 @@
 #include "proxy/request/forward/proxy_attempt.h"
 #include "proxy/request/forward/proxy_balancer.h"
 #include "proxy/request/forward/proxy_endpoint.h"
-#include "proxy/request/forward/proxy_hops.h"
 #include "proxy/request/forward/proxy_identity.h"
-#include "proxy/request/forward/proxy_upload.h"
 #include "proxy/request/modules/module_call.h"
+#include "proxy/request/modules/module_exchange.h"
+#include "proxy/request/modules/module_service.h"
 #include "proxy/request/modules/proxy_fallback.h"
-#include "proxy/request/modules/proxy_modules.h"
 #include "proxy/request/modules/proxy_program.h"
 #include "proxy/request/observe/proxy_series.h"
 #include "proxy/request/proxy_backend.h"
 #include "proxy/request/proxy_error.h"
 #include "proxy/request/proxy_policy.h"
 
-enum { RETRIES_MAX = 8, REPEATS_MAX = 8 };
+enum { RETRIES_MAX = 8 };
 
 /* The parts of the request that modules and later policies change. */
 struct module_retry {
-    unsigned count;
     struct http_headers headers;
     struct str method;
     struct str query;
@@ -50,112 +48,15 @@ bool module_retry_save(struct proxy_request *r)
            (r->service == NULL || arena_copy(a, proxy_backend_name(r), &saved->service));
 }
 
-/* The route's totalTimeout and a grpc-timeout cover all attempts. */
-static bool has_own_deadline(const struct proxy_request *r)
-{
-    return r->route->model->forwarding.total_timeout_ns > 0 || r->grpc.has_timeout;
-}
-
-static void restart_service_deadline(struct proxy_request *r)
-{
-    if (has_own_deadline(r))
-        return;
-    proxy_request_deadline_clear(r);
-    r->grpc.expired = false;
-    if (proxy_backend_total_timeout_ns(r) > 0)
-        proxy_request_deadline_set(r, proxy_backend_total_timeout_ns(r));
-}
-
-static bool use_pick(struct proxy_request *r, const struct catalog_pick *pick)
-{
-    if (pick->service == NULL || !proxy_backend_use(r, pick))
-        return false;
-    proxy_series_switch_service(r);
-    restart_service_deadline(r);
-    return true;
-}
-
-/* name is NUL-terminated, and lives as long as the request. */
-static bool use_service(struct proxy_request *r, struct str name)
-{
-    const struct catalog_pick pick =
-        catalog_backends_resolve(r->proxy->catalog, r->route->model->ns, name.p);
-    return use_pick(r, &pick);
-}
-
-bool module_retry_choose_service(void *request, struct str name)
-{
-    struct proxy_request *r = request;
-    if (name.len == 0 || str_has_control(name) || !arena_copy(&r->down->arena, name, &name) ||
-        !use_service(r, name))
-        return false;
-    r->modules->has_chosen_service = true;
-    proxy_modules_show_service(r);
-    return true;
-}
-
-bool module_retry_pin_endpoint(void *request, struct str id)
-{
-    struct proxy_request *r = request;
-    struct catalog_pick pick;
-    if (!proxy_endpoint_pin(r, id))
-        return false;
-    if (!proxy_endpoint_find_backend(r, &pick))
-        return true;
-    if (!use_pick(r, &pick))
-        return false;
-    r->modules->has_chosen_service = true;
-    proxy_modules_show_service(r);
-    return true;
-}
-
-enum proxy_action module_retry_check_service(struct proxy_request *r)
-{
-    if (r->service_model->hide_dgate_headers) {
-        (void)http_head_remove(&r->headers, STR("X-DGate-Caller"));
-        (void)http_head_remove(&r->headers, STR("X-DGate-Caller-Groups"));
-    }
-    const enum proxy_action action = proxy_upload_check_length(r);
-    if (action != PROXY_NEXT || !proxy_upload_receive(r, 0))
-        return PROXY_JUMP;
-    const bool was_checked = r->route->service.slot != NULL || r->route->backends != NULL;
-    return was_checked ? PROXY_NEXT : proxy_hops_check(r);
-}
-
-enum proxy_action module_retry_adopt_service(struct proxy_request *r)
-{
-    proxy_series_switch_service(r);
-    restart_service_deadline(r);
-    proxy_modules_show_service(r);
-    return module_retry_check_service(r);
-}
-
 bool module_retry_request(void *request)
 {
     struct proxy_request *r = request;
     struct proxy_modules *m = r->modules;
     const bool has_body = r->upload.buffered || r->down->request->no_body;
     m->is_retrying = m->saved != NULL && route_modules_may_retry(r->program) &&
-                     m->saved->count < RETRIES_MAX && has_body && !m->x.response_sent &&
-                     !(r->grpc.expired && has_own_deadline(r));
+                     m->retries < RETRIES_MAX && has_body && !m->x.response_sent &&
+                     !(r->grpc.expired && module_service_keeps_deadline(r));
     return m->is_retrying;
-}
-
-void module_retry_reset_policies(struct proxy_request *r)
-{
-    policy_mask later = 0;
-    for (enum policy_hook phase = POLICY_CONTENT; phase < POLICY_PHASE_COUNT; phase++)
-        later |= r->policy->hooks[phase];
-    while (later != 0) {
-        const unsigned id = policy_type_next(&later);
-        const struct policy_type *t = r->policy->table->types[id];
-        void *state = proxy_policy_state(r, id);
-        if (state == NULL)
-            continue;
-        if (t->finish != NULL)
-            t->finish(r, state);
-        r->policy_slots[id] = NULL;
-    }
 }
 
 static void discard_attempt(struct proxy_request *r)
@@ -168,7 +69,7 @@ static void discard_attempt(struct proxy_request *r)
     r->flow.feeds_upstream = false;
     script_run_feed_end(r->run, SCRIPT_UPSTREAM_BODY, "the request is retried");
     if (r->policy != NULL)
-        module_retry_reset_policies(r);
+        proxy_policy_restart(r);
     buf_finish(&r->response.buffer);
     r->response = (struct proxy_response){0};
     r->attempt = (struct proxy_attempt){0};
@@ -177,17 +78,6 @@ static void discard_attempt(struct proxy_request *r)
         proxy_endpoint_finish(r);
     r->failure = (struct proxy_failure){0};
     r->times.head_ns = 0;
-}
-
-static void clear_service(struct proxy_request *r)
-{
-    if (r->lease != NULL)
-        proxy_lease_end(r->lease);
-    catalog_service_unref(r->service);
-    r->lease = NULL;
-    r->service = NULL;
-    r->service_model = NULL;
-    restart_service_deadline(r);
 }
 
 static enum proxy_action restore(struct proxy_request *r)
@@ -208,18 +98,18 @@ static enum proxy_action restore(struct proxy_request *r)
     r->headers_complete = false;
     r->upload.replaced = false;
     if (saved->service.len == 0)
-        clear_service(r);
-    else if (!use_service(r, saved->service))
+        module_service_clear(r);
+    else if (!module_service_use(r, saved->service))
         return proxy_backend_reject_missing(r);
     r->backend = saved->backend;
     const bool ok = http_head_copy_list(&r->down->arena, &saved->headers, &r->headers);
-    proxy_modules_reset_exchange(r);
+    module_exchange_reset(r);
     return ok ? proxy_request_jump(r, PROXY_START_MODULES) : proxy_error_out_of_memory(r);
 }
 
 enum proxy_action module_retry_restart(struct proxy_request *r)
 {
-    r->modules->saved->count++;
+    r->modules->retries++;
     proxy_request_count(r, PROXY_COUNTER_RETRIES);
     return restore(r);
 }
@@ -241,14 +131,6 @@ enum proxy_action module_retry_without_range(struct proxy_request *r)
     return proxy_identity_filter_fetches(r, m->x.first_headers, r->run)
                ? restore(r)
                : proxy_error_out_of_memory(r);
-}
-
-/* The position of a continuation is valid only in its own program. */
-bool module_retry_can_repeat(const struct proxy_request *r)
-{
-    const struct proxy_modules *m = r->modules;
-    return m->saved != NULL && m->saved->count == 0 && m->repeats < REPEATS_MAX &&
-           !r->is_continuation && proxy_program_is_available(r);
 }
 
 enum proxy_action module_retry_repeat(struct proxy_request *r)

@@ -23,6 +23,7 @@
 #include "proxy/request/modules/module_memory.h"
 #include "proxy/request/modules/module_next.h"
 #include "proxy/request/modules/module_retry.h"
+#include "proxy/request/modules/module_service.h"
 #include "proxy/request/modules/module_subrequest.h"
 #include "proxy/request/modules/module_websocket.h"
 #include "proxy/request/modules/proxy_modules.h"
@@ -98,23 +99,6 @@ static void recall(void *user)
         return;
     r->flow.upstream_abandoned = true;
     loop_schedule(r->proxy->loop, &r->wake);
-}
-
-void module_stream_abandon_upstream(struct proxy_request *r)
-{
-    static const char text[] = "module did not wait for the upstream";
-    if (proxy_request_has_middleware(r) && r->step < PROXY_NEXT_SEGMENT)
-        return; /* that step sees the flag */
-    r->flow.upstream_abandoned = false;
-    if (r->step != PROXY_AWAIT && r->step != PROXY_BACKOFF && r->step != PROXY_AWAIT_INNER &&
-        !module_next_is_awaited(r) && !module_buffer_awaits_response(r))
-        return;
-    proxy_request_timer_clear(r);
-    r->failure = (struct proxy_failure){.code = PROXY_CODE_UPSTREAM_CANCELED,
-                                        .status = proxy_code_status(PROXY_CODE_UPSTREAM_CANCELED),
-                                        .message = text,
-                                        .detail = str_of(text)};
-    r->step = PROXY_ERROR_HANDLER;
 }
 
 static void reject_body(void *user, bool is_slow)
@@ -208,8 +192,8 @@ const struct script_stream_ops module_stream_flow = {
     .disconnect = disconnect,
     .open_routes = module_subrequest_open,
     .may_enter_layer = module_next_may_enter_layer,
-    .choose_service = module_retry_choose_service,
-    .pin_endpoint = module_retry_pin_endpoint,
+    .choose_service = module_service_choose,
+    .pin_endpoint = module_service_pin_endpoint,
     .endpoint_id = endpoint_id,
     .retry = module_retry_request,
     .remove_credentials = module_credential_remove,

@@ -12,10 +12,6 @@ extern const struct script_stream_ops module_stream_flow;
 /* Step STREAM: pulls the response body from a module, after the head was sent. */
 enum proxy_action module_stream_pull(struct proxy_request *r);
 
-/* Stops waiting for the upstream because the modules have a response already. The request continues
- * at ERROR_HANDLER, which collects that response. */
-void module_stream_abandon_upstream(struct proxy_request *r);
-
 /* Fails the request because the body that a module collects has no memory. */
 void module_stream_reject_body(struct proxy_request *r);
 

@@ -4,16 +4,11 @@
 #include "config/model/routes/backends.h"
 #include "proxy/catalog/catalog.h"
 #include "proxy/request/forward/proxy_grpc.h"
-#include "proxy/request/modules/module_retry.h"
+#include "proxy/request/modules/module_service.h"
+#include "proxy/request/modules/module_state.h"
 #include "proxy/request/proxy_backend.h"
 #include "proxy/request/proxy_error.h"
 #include "proxy/request/proxy_policy.h"
-
-/* Both references last as long as the request, because the state of policies borrows from them. */
-struct proxy_fallback {
-    struct catalog_route *route;
-    struct policy *other; /* the policies that are not in r->policy */
-};
 
 static struct catalog_route *find_route(const struct proxy_request *r)
 {
@@ -54,7 +49,7 @@ static enum proxy_action bind_service(struct proxy_request *r)
     /* A buffered body in base64 has been decoded. */
     if (r->grpc.kind == GRPC_WEB || (r->grpc.kind > GRPC_WEB && !r->upload.buffered))
         (void)proxy_grpc_select_web_mode(r);
-    return module_retry_adopt_service(r);
+    return module_service_adopt(r);
 }
 
 static enum proxy_action use_target(struct proxy_request *r, struct catalog_route *route)
@@ -67,7 +62,7 @@ static enum proxy_action use_target(struct proxy_request *r, struct catalog_rout
                                                catalog_route_fallback_policy(r->route, route)};
     }
     if (policy_has(r->policy, POLICY_CONTENT))
-        module_retry_reset_policies(r);
+        proxy_policy_restart(r);
     swap_policies(r);
     r->target = route;
     const enum proxy_action action =
@@ -92,15 +87,10 @@ void proxy_fallback_leave(struct proxy_request *r)
     if (r->target == NULL)
         return;
     if (r->policy != NULL)
-        module_retry_reset_policies(r);
+        proxy_policy_restart(r);
     swap_policies(r);
     r->target = NULL;
     r->backend = 0;
-}
-
-struct policy *proxy_fallback_own_policy(const struct proxy_request *r)
-{
-    return r->target != NULL ? r->fallback->other : r->policy;
 }
 
 bool proxy_fallback_share(const struct proxy_request *from, struct proxy_request *to)

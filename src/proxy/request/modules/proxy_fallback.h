@@ -12,9 +12,6 @@ bool proxy_fallback_enter(struct proxy_request *r, enum proxy_action *action)
 /* Takes the target's settings and secrets from the request, if it has them. */
 void proxy_fallback_leave(struct proxy_request *r);
 
-/* Returns the request's policies without those of the target; may be NULL. */
-struct policy *proxy_fallback_own_policy(const struct proxy_request *r);
-
 /* Gives the target to a request that has the same route and policies. Returns false without memory. */
 bool proxy_fallback_share(const struct proxy_request *from, struct proxy_request *to)
     __attribute__((warn_unused_result));

@@ -10,7 +10,6 @@
 #include "proxy/request/client_country.h"
 #include "proxy/request/client_ip.h"
 #include "proxy/request/forward/proxy_attempt.h"
-#include "proxy/request/forward/proxy_balancer.h"
 #include "proxy/request/forward/proxy_endpoint.h"
 #include "proxy/request/forward/proxy_headers.h"
 #include "proxy/request/forward/proxy_identity.h"
@@ -25,11 +24,13 @@
 #include "proxy/request/modules/module_continuation.h"
 #include "proxy/request/modules/module_event_stream.h"
 #include "proxy/request/modules/module_events.h"
+#include "proxy/request/modules/module_exchange.h"
 #include "proxy/request/modules/module_finish.h"
 #include "proxy/request/modules/module_memory.h"
 #include "proxy/request/modules/module_next.h"
 #include "proxy/request/modules/module_reject.h"
 #include "proxy/request/modules/module_retry.h"
+#include "proxy/request/modules/module_service.h"
 #include "proxy/request/modules/module_subrequest.h"
 #include "proxy/request/modules/module_websocket.h"
 #include "proxy/request/modules/proxy_fallback.h"
@@ -95,47 +96,6 @@ static bool expose_upgrade(struct proxy_request *r)
     return http_head_add(&r->headers, &r->down->arena, STR("Upgrade"), upgrade);
 }
 
-void proxy_modules_show_service(struct proxy_request *r)
-{
-    struct script_exchange *x = &r->modules->x;
-    x->service = r->service_model;
-    proxy_balancer_show_endpoints(r->service, x);
-}
-
-void proxy_modules_reset_exchange(struct proxy_request *r)
-{
-    struct script_exchange *x = &r->modules->x;
-    if (r->modules->websocket != NULL)
-        module_websocket_finish(r);
-    buf_finish(&x->request_body.written);
-    buf_finish(&x->upstream_body.written);
-    buf_clear(&x->response_body);
-    x->request_body = (struct script_body){0};
-    x->upstream_body = (struct script_body){0};
-    x->watch = (struct script_watch){0};
-    x->upstream_url = (struct str){0};
-    x->upstream_status = 0;
-    x->upstream_trailers = (struct http_headers){0};
-    x->path_written = false;
-    x->query_written = false;
-    x->default_timeout_ms = 0;
-    x->first_event_timeout_ms = 0;
-    x->fails_fast = false;
-    x->hides_client = false;
-    x->handles_body_error = false;
-    x->used_partial = false;
-    x->if_none_match = x->if_modified_since = (struct str){0};
-    x->layer = 0;
-    x->failure = (struct str){0};
-    x->has_failure = false;
-    x->response_status = 0;
-    x->response_sent = false;
-    x->rejection = NULL;
-    x->response_headers.n = 0;
-    x->private_headers.n = 0;
-    proxy_modules_show_service(r);
-}
-
 static bool fill_exchange(struct proxy_request *r)
 {
     const struct http_head *head = r->down->request;
@@ -172,7 +132,7 @@ static bool fill_exchange(struct proxy_request *r)
     x->client_headers = &head->headers;
     x->first_headers = &head->headers;
     x->route = r->route->model;
-    proxy_modules_show_service(r);
+    module_exchange_show_service(r);
     x->stream_ops = r->proxy->flow;
     x->stream_user = r;
     x->depth = module_subrequest_depth(r);
@@ -307,7 +267,7 @@ enum proxy_action proxy_modules_request_modified(struct proxy_request *r)
         return proxy_request_has_next(r) ? PROXY_NEXT
                                          : proxy_request_jump(r, PROXY_RELEASE_RESPONSE);
     const enum proxy_action action = proxy_request_has_middleware(r) ? PROXY_NEXT : check_guards(r);
-    return action == PROXY_NEXT && m->has_chosen_service ? module_retry_check_service(r) : action;
+    return action == PROXY_NEXT && m->has_chosen_service ? module_service_check(r) : action;
 }
 
 enum proxy_action proxy_modules_fetch_upstream(struct proxy_request *r)
@@ -415,7 +375,7 @@ enum proxy_action proxy_modules_error_handler(struct proxy_request *r)
     if (r->modules != NULL)
         module_memory_settle(r);
     if (r->run == NULL || !proxy_request_has_function(r, SCRIPT_ERROR_HANDLER) ||
-        module_next_is_awaited(r))
+        module_state_is_awaited(r))
         return proxy_request_jump(r, PROXY_ERROR);
     assert(r->modules != NULL);
     if (r->modules->websocket != NULL) /* the handler may return a WebSocket of its own */

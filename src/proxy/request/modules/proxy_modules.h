@@ -9,12 +9,6 @@
 /* Step START_MODULES: fills the script_exchange, and creates the run unless this is a retry. */
 enum proxy_action proxy_modules_begin(struct proxy_request *r);
 
-/* Shows r->service to the modules. */
-void proxy_modules_show_service(struct proxy_request *r);
-
-/* Removes from the script_exchange what modules wrote. START_MODULES must follow. */
-void proxy_modules_reset_exchange(struct proxy_request *r);
-
 /* Steps MODIFY_REQUEST and REQUEST_MODIFIED: requestModifier, on any route. */
 enum proxy_action proxy_modules_modify_request(struct proxy_request *r);
 enum proxy_action proxy_modules_request_modified(struct proxy_request *r);

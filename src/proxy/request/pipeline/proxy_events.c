@@ -33,7 +33,7 @@ enum { INTERIM_RESPONSES_MAX = 16 }; /* 1xx responses forwarded per request */
 /* Returns true once the request body has no reader. */
 static bool is_decided(const struct proxy_request *r)
 {
-    return r->step == PROXY_CLOSED || (r->step == PROXY_ERROR_PAGE && !module_next_is_awaited(r));
+    return r->step == PROXY_CLOSED || (r->step == PROXY_ERROR_PAGE && !module_state_is_awaited(r));
 }
 
 static void on_client_data(struct exchange *x, struct str data)
@@ -239,7 +239,7 @@ static void on_wake(struct loop_task *t)
 {
     struct proxy_request *r = container_of(t, struct proxy_request, wake);
     if (r->flow.upstream_abandoned)
-        module_stream_abandon_upstream(r);
+        module_next_abandon_upstream(r);
     if (r->flow.is_body_rejected)
         module_stream_reject_body(r);
     if (r->response.file_source != NULL)

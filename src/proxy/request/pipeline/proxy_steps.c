@@ -23,6 +23,7 @@
 #include "proxy/request/modules/module_buffer.h"
 #include "proxy/request/modules/module_next.h"
 #include "proxy/request/modules/module_response.h"
+#include "proxy/request/modules/module_retry.h"
 #include "proxy/request/modules/module_stream.h"
 #include "proxy/request/modules/module_subrequest.h"
 #include "proxy/request/modules/proxy_modules.h"
