@@ -1,5 +1,5 @@
 // "export const errorFormats = [...]": a constant that is copied into the compiled form, because the
-// proxy needs it for requests that never reach the module (src/proxy/request/modules/module_error_format.c).
+// proxy needs it for requests that never reach the module (src/proxy/request/modules/base/module_error_format.c).
 
 import ts from "typescript";
 

@@ -323,7 +323,7 @@ function mayPassUp(kind: Kind, ctx: Context): boolean {
     return kind !== Kind.ErrorHandler || host.number(Context.handleOf(ctx), Num.UpstreamStatus) === 0;
 }
 
-// Any text beside a response asks the host for the responseModifiers: see src/proxy/request/modules/module_response.h.
+// Any text beside a response asks the host for the responseModifiers: see src/proxy/request/modules/steps/module_response.h.
 const PASS_UP = "up";
 
 // last is the function that has ended the chain.

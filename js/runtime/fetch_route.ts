@@ -1,4 +1,4 @@
-// ctx.fetchRoute(): a fetch whose transport is the proxy itself (src/proxy/request/modules/module_subrequest.c).
+// ctx.fetchRoute(): a fetch whose transport is the proxy itself (src/proxy/request/modules/next/module_subrequest.c).
 
 import { describeCall, send, throwIfAborted, type FetchOptions } from "./builtins/http";
 import { requireOwner } from "./current";

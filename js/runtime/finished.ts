@@ -10,7 +10,7 @@ import { Kind, REQUEST_FINISHED, type AnyFunction } from "./exports";
 import { host, Level } from "./host";
 import { ScriptContext } from "./script_context";
 
-// As src/proxy/request/modules/module_finish.c writes it.
+// As src/proxy/request/modules/call/module_finish.c writes it.
 type Events = [count: number, bytes: number, unseen: number, firstMicroseconds: number];
 type Report = [status: number, received: number, sent: number, microseconds: number, reason: string, code: string, hasPassedModifiers: boolean, events: Events | null, lastEvent?: string | null];
 

@@ -1,4 +1,4 @@
-// upstream().watchEvents(): the proxy frames the events (src/proxy/request/modules/module_events.c), and
+// upstream().watchEvents(): the proxy frames the events (src/proxy/request/modules/body/module_events.c), and
 // makes a call of its own for each one that is selected.
 
 import { drain, isThenable, settled } from "./budget";

@@ -56,7 +56,7 @@ function unsafeCharset(request: DGateRequest): string | undefined {
 }
 
 // Returns the body's validation error, or undefined if it is valid. In the mode "block", it reads the body only if
-// src/proxy/request/modules/json_body.c has it buffered. In the mode "report", it throws if a JSON body is not.
+// src/proxy/request/modules/base/json_body.c has it buffered. In the mode "report", it throws if a JSON body is not.
 export function checkBody(request: DGateRequest, check: PartCheck, checks: Checks, checkJson: BodyCheck): Violation | undefined {
     const type = request.headers.get("Content-Type").split(";", 1)[0]?.trim() ?? "";
     const isJson = type === "" || /^application\/(?:[^/\s]+\+)?json$/i.test(type);

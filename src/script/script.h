@@ -306,7 +306,7 @@ struct script_segment {
     bool is_last;
 };
 
-/* Where a subrequest continues its route (proxy/request/modules/module_continuation.h). */
+/* Where a subrequest continues its route (proxy/request/modules/next/module_continuation.h). */
 struct script_continuation {
     uint32_t position; /* names it among those of its parent; never 0 */
     uint32_t layer;    /* of the parent's segment, after which it starts */

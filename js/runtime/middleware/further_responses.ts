@@ -12,7 +12,7 @@ type Responses = readonly (Response | undefined)[];
 
 const VALIDATORS = ["accept-ranges", "etag", "last-modified"];
 
-// Unless the middleware passes a 206 on, the host starts over without Range (src/proxy/request/modules/module_conditions.h).
+// Unless the middleware passes a 206 on, the host starts over without Range (src/proxy/request/modules/base/module_conditions.h).
 export function noteFurther(handle: number, response: Response): Response {
     if (response.status === 206) host.markPartial(handle, true);
     return response;

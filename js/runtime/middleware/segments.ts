@@ -1,5 +1,5 @@
 // Segments: a route's modules, cut where handlers and middleware meet. One request runs one segment, and the next segment is
-// its upstream (src/proxy/request/modules/module_next.h).
+// its upstream (src/proxy/request/modules/next/module_next.h).
 
 import { makeChains, type Called, type Link } from "../chain";
 import { FETCH_URL, Kind, REQUEST_FINISHED, type AnyFunction, type Handler } from "../exports";

@@ -381,7 +381,7 @@ struct proxy_request {
     /* A continuation that lacks its parent's identity. Policies add no credential: without a user
      * beside it, the upstream might grant the gateway's own rights. */
     bool hides_caller;
-    /* See modules/module_next.h. */
+    /* See modules/next/module_next.h. */
     bool is_nested;  /* a continuation that cannot outlive its parent */
     bool is_inner;   /* it is the upstream of its parent, which logs and counts for both */
     bool is_further; /* it, or a request around it, is a further call of next() */

@@ -5,8 +5,8 @@
 #include "proxy/policy_api/policy_caller.h"
 #include "proxy/request/downstream/proxy_limits.h"
 #include "proxy/request/forward/proxy_headers.h"
-#include "proxy/request/modules/handler_cache.h"
-#include "proxy/request/modules/module_handler.h"
+#include "proxy/request/modules/base/handler_cache.h"
+#include "proxy/request/modules/steps/module_handler.h"
 #include "proxy/request/proxy_error.h"
 
 /* The key has the credential headers as the module sees them. Without one, nothing is cached. It

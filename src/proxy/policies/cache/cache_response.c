@@ -10,7 +10,7 @@
 #include "proxy/policies/cache/cache_state.h"
 #include "proxy/request/downstream/proxy_response.h"
 #include "proxy/request/forward/proxy_attempt.h"
-#include "proxy/request/modules/module_response.h"
+#include "proxy/request/modules/steps/module_response.h"
 #include "proxy/request/proxy_error.h"
 
 /* --- conditional requests --- */

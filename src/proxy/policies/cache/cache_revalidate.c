@@ -10,8 +10,8 @@
 #include "proxy/policies/cache/cache_state.h"
 #include "proxy/policy_api/policy.h"
 #include "proxy/policy_api/policy_caller.h"
-#include "proxy/request/modules/added_credentials.h"
-#include "proxy/request/modules/proxy_fallback.h"
+#include "proxy/request/modules/next/added_credentials.h"
+#include "proxy/request/modules/next/proxy_fallback.h"
 #include "proxy/request/pipeline/proxy_events.h"
 
 /* A downstream exchange without a client. */

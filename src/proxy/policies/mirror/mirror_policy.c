@@ -19,7 +19,7 @@
 #include "proxy/request/forward/proxy_balancer.h"
 #include "proxy/request/forward/proxy_headers.h"
 #include "proxy/request/forward/proxy_origin.h"
-#include "proxy/request/modules/added_credentials.h"
+#include "proxy/request/modules/next/added_credentials.h"
 #include "proxy/request/proxy_policy.h"
 #include "proxy/upstream/upstream_transport.h"
 #include "proxy/upstream/upstream_url.h"

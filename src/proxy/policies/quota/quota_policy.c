@@ -3,7 +3,7 @@
 #include "core/base/time_units.h"
 #include "proxy/policies/policy_table.h"
 #include "proxy/policies/quota/quota_ledger.h"
-#include "proxy/request/modules/module_call.h"
+#include "proxy/request/modules/call/module_call.h"
 #include "proxy/request/proxy_error.h"
 #include "proxy/request/proxy_policy.h"
 #include "proxy/request/proxy_state.h"

@@ -6,7 +6,7 @@
 #include "core/codec/url_path.h"
 #include "proxy/policies/static/static_config.h"
 #include "proxy/policies/static/static_path.h"
-#include "proxy/request/modules/module_continuation.h"
+#include "proxy/request/modules/next/module_continuation.h"
 #include "proxy/request/proxy_ambiguity.h"
 
 enum { ESCAPE_LEN = 3 };

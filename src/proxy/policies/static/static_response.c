@@ -9,7 +9,7 @@
 #include "proxy/policies/static/static_download.h"
 #include "proxy/policies/static/static_types.h"
 #include "proxy/request/downstream/proxy_response.h"
-#include "proxy/request/modules/module_response.h"
+#include "proxy/request/modules/steps/module_response.h"
 #include "proxy/request/proxy_error.h"
 
 enum {

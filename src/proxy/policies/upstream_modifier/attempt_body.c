@@ -5,7 +5,7 @@
 #include "proxy/catalog/catalog_route.h"
 #include "proxy/request/forward/proxy_upload.h"
 #include "proxy/request/forward/upload_spool.h"
-#include "proxy/request/modules/module_memory.h"
+#include "proxy/request/modules/body/module_memory.h"
 #include "proxy/request/proxy_error.h"
 
 bool attempt_body_get(const struct proxy_request *r, struct script_body *ret)

@@ -3,7 +3,7 @@
 #include "proxy/policy_api/header_names.h"
 #include "proxy/request/forward/proxy_attempt.h"
 #include "proxy/request/forward/proxy_upload.h"
-#include "proxy/request/modules/handler_cache.h"
+#include "proxy/request/modules/base/handler_cache.h"
 #include "proxy/request/proxy_backend.h"
 
 enum { EDITS_MAX = 16 * 1024, UNAUTHORIZED = 401 };

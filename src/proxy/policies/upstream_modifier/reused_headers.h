@@ -1,5 +1,5 @@
 /* Reused headers: the edits of an upstreamModifier that has called reuseUntil(). Later attempts get
- * them from proxy/request/modules/handler_cache.h.
+ * them from proxy/request/modules/base/handler_cache.h.
  *
  * The edits are a text. Its first line has the statuses of onStatus(), and its second a "T" after
  * removeTrailers(). Each further line is "NAME" for a removed header, or "NAME:VALUE" for an added
@@ -7,7 +7,7 @@
 #ifndef PROXY_POLICIES_UPSTREAM_MODIFIER_REUSED_HEADERS_H
 #define PROXY_POLICIES_UPSTREAM_MODIFIER_REUSED_HEADERS_H
 
-#include "proxy/request/modules/module_handler.h"
+#include "proxy/request/modules/steps/module_handler.h"
 
 /* The inputs of an attempt on which a reusable result may depend. */
 enum reused_headers_input {

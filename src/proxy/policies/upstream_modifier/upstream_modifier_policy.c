@@ -19,7 +19,7 @@
 #include "proxy/request/forward/proxy_grpc.h"
 #include "proxy/request/forward/proxy_headers.h"
 #include "proxy/request/forward/proxy_upload.h"
-#include "proxy/request/modules/module_handler.h"
+#include "proxy/request/modules/steps/module_handler.h"
 #include "proxy/request/proxy_error.h"
 #include "proxy/request/proxy_policy.h"
 

@@ -14,7 +14,7 @@
 #include "proxy/catalog/catalog_listeners.h"
 #include "proxy/catalog/catalog_route.h"
 #include "proxy/request/client_ip.h"
-#include "proxy/request/modules/module_call.h"
+#include "proxy/request/modules/call/module_call.h"
 #include "proxy/request/proxy_error.h"
 #include "proxy/request/proxy_hidden.h"
 

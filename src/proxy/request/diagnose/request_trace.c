@@ -7,7 +7,7 @@
 #include "proxy/catalog/catalog_route.h"
 #include "proxy/request/diagnose/trace_json.h"
 #include "proxy/request/diagnose/trace_recording.h"
-#include "proxy/request/modules/module_subrequest.h"
+#include "proxy/request/modules/next/module_subrequest.h"
 #include "proxy/request/proxy_offline.h"
 
 enum { RECORDINGS_MAX = 512 }; /* per worker; further requests are not traced */

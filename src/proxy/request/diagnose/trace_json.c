@@ -13,7 +13,7 @@
 #include "proxy/catalog/catalog_route.h"
 #include "proxy/request/diagnose/request_failure.h"
 #include "proxy/request/diagnose/trace_recording.h"
-#include "proxy/request/modules/added_credentials.h"
+#include "proxy/request/modules/next/added_credentials.h"
 #include "proxy/request/proxy_hidden.h"
 
 enum { TEXT_MAX = 512, PARAMETERS_MAX = 32, PARAMETER_NAME_MAX = 64 };

@@ -3,7 +3,7 @@
 #include "proxy/catalog/catalog_route.h"
 #include "proxy/request/downstream/proxy_response.h"
 #include "proxy/request/forward/proxy_upload.h"
-#include "proxy/request/modules/module_response.h"
+#include "proxy/request/modules/steps/module_response.h"
 #include "proxy/request/proxy_error.h"
 
 static enum proxy_action send_now(struct proxy_request *r, uint16_t status,

@@ -100,7 +100,7 @@ void proxy_attempt_grant(struct proxy_request *r, size_t window)
     a->credit = want;
     if (a->up != NULL)
         exchange_grant(a->up, n);
-    else /* a file takes the upstream's place: see modules/module_file.h */
+    else /* a file takes the upstream's place: see modules/steps/module_file.h */
         loop_schedule(r->proxy->loop, &r->wake);
 }
 
