@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url';
 const FOLDERS = {
     'src/proxy/request/modules/': [],
     // A program owns its start, which owns a run, which holds the program. Callbacks would only hide that.
-    'src/script/': ['script_run', 'script_job', 'script_values', 'script_wait_until', 'script_finish', 'script_background', 'script_start', 'script_program'],
+    'src/script/': ['script_run', 'script_job', 'script_values', 'script_wait_until', 'script_finish', 'script_background', 'script_start', 'route_modules'],
 };
 
 const root = resolve(process.argv[3] ?? join(dirname(fileURLToPath(import.meta.url)), '..'));

@@ -25,6 +25,7 @@ export const GATES: Gate[] = [
     { ...script('check-scripts'), each: /\.([cm]?js|tsx?|(ba)?sh|postinst|postrm|prerm)$|(^|\/)[^./]+$/, all: /^eslint\.config\.js$/ },
     { ...script('check-format', '.'), each: /^(src|tests)\/.*\.[ch]$/, all: /^\.clang-format$/ },
     { ...script('check-symbols', PRESET === 'release' ? BUILD : `${BUILD}/${PRESET}`), all: /^src\/.*\.(c|h|def)$/, after: ['build'] },
+    { ...script('check-cycles.mjs', PRESET === 'release' ? BUILD : `${BUILD}/${PRESET}`), all: /^src\/(script|proxy\/request\/modules)\//, after: ['build'] },
     { ...script('check-gates'), all: /^(tools\/check-|\.clang-|src\/LAYERS$)/ },
     { ...script('check-enums.mjs'), all: /^(src|js)\// },
     { ...script('check-layers'), all: /^src\// },

@@ -5,10 +5,12 @@
 #include "script/host/host_collector.h"
 #include "script/host/host_groups.h"
 #include "script/host/host_outbox.h"
+#include "script/host/host_pubsub_events.h"
 #include "script/host/host_socket.h"
 #include "script/host/host_websocket.h"
 #include "script/jsc/jsvalue.h"
 #include "script/jsc/native_function.h"
+#include "script/runs/script_run.h"
 #include "script/vm/script_bindings.h"
 
 static const struct host_function *const GROUPS[] = {
@@ -52,6 +54,13 @@ static JSObjectRef create_host_object(JSContextRef ctx)
     return object;
 }
 
+static void detach_body(struct script_run *r, const struct script_exchange *x)
+{
+    host_body_stream_detach(r, x);
+    if (r->is_cancelled && x->streams_body) /* an unread clone blocks the body's cancel() */
+        host_pubsub_events_end(r);
+}
+
 const struct script_bindings *host_bindings_table(void)
 {
     static const struct script_bindings table = {
@@ -64,7 +73,7 @@ const struct script_bindings *host_bindings_table(void)
         .body_fail = host_body_stream_fail,
         .body_awaits_client = host_body_stream_awaits_client,
         .body_drop = host_body_stream_drop,
-        .body_detach = host_body_stream_detach,
+        .body_detach = detach_body,
         .body_end_waits = host_collector_end_waits,
         .websocket_stop = host_websocket_stop,
         .socket_stop = host_socket_stop,

@@ -8,7 +8,6 @@
 #include "script/host/host_collector.h"
 #include "script/host/host_groups.h"
 #include "script/host/host_message.h"
-#include "script/host/host_pubsub_events.h"
 #include "script/host/host_stream.h"
 #include "script/jsc/jsvalue.h"
 #include "script/runs/script_job.h"
@@ -127,8 +126,6 @@ void host_body_stream_detach(struct script_run *r, const struct script_exchange 
 {
     struct script_body_stream *f = &r->body_stream;
     host_collector_detach(r);
-    if (r->is_cancelled && x->streams_body) /* an unread clone blocks the body's cancel() */
-        host_pubsub_events_end(r);
     for (int side = 0; side < SCRIPT_SIDE_COUNT; side++) {
         if (f->in[side] == NULL)
             continue;
