@@ -8,8 +8,8 @@ import test, { after, before } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { Gateway } from '../lib/gateway.mjs';
 
-const JSON_TEXT = '{"cost":3,"name":"a"}';
-const LARGE = JSON.stringify({ cost: 3, name: Array.from({ length: 90000 }, (_, i) => i).join() }); // it is read from a descriptor
+const JSON_TEXT = '{"cost":{"usd":3},"name":"a"}';
+const LARGE = JSON.stringify({ cost: { usd: 3 }, name: Array.from({ length: 90000 }, (_, i) => i).join() }); // it is read from a descriptor
 const HEADERS = '{ headers: { "Content-Type": "application/json", ETag: \'"1"\' } }';
 const middleware = (body) => `import { middleware } from "dgate"; export default middleware(async (request, next) => { ${body} });`;
 const MODULES = {
@@ -22,6 +22,13 @@ const MODULES = {
         const { body } = ctx.upstream();
         if (body !== null) ctx.upstream().setBody(body.pipeThrough(new TransformStream({ transform: upper })));
     }`,
+    retrier: `export async function responseModifier(ctx) {
+        if (ctx.get("again")) return void ctx.upstream().headers.set("X-Seen", "again");
+        await ctx.upstream().body.getReader().read();
+        ctx.set("again", true);
+        ctx.retry();
+    }`,
+    watcher: 'export function responseModifier(ctx) { ctx.upstream().watchEvents({ member: "cost", onEvent() { console.log("watched", ctx.request().path); } }); }',
     check: 'export const requestModifier = () => new Response(null, { status: 418 });',
     ranger: middleware('const headers = new Headers(request.headers); headers.set("Range", "bytes=2-5"); return next(new Request(request, { headers }));'),
     thrower: middleware('await next(request); throw new Error("late");'),
@@ -115,6 +122,17 @@ test('a file that modules leave unread keeps its ranges and validators, and has 
         assert.equal((await get({ headers: { 'If-None-Match': part.headers.etag } })).status, 304);
     }
     assert.equal((await (await serve(['ranger'], KINDS.file))()).text, 'cost');
+});
+
+test('a responseModifier may watch a local response, or retry after it has read a part', async () => {
+    for (const kind of ['large file', 'respond', 'requestHandler']) {
+        const { text, path = '/a.json' } = KINDS[kind];
+        const retried = await (await serve(['retrier'], KINDS[kind]))();
+        assert.ok(retried.headers['x-seen'] === 'again' && retried.text === text, `${kind}: ${retried.text.slice(0, 200)}`);
+        const watched = await (await serve(['watcher'], KINDS[kind]))();
+        assert.ok(watched.text === text, `${kind}: ${watched.text.slice(0, 200)}`);
+        await gateway.logged(`watched /r${count - 1}${path}`);
+    }
 });
 
 test('header rules and compression apply once, after the modules', async () => {
