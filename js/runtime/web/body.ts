@@ -56,8 +56,9 @@ function copyOf(data: ArrayBuffer | ArrayBufferView): Uint8Array {
 export function extract(body: unknown): Extracted {
     if (body === null || body === undefined) return { content: null, type: undefined };
     if (typeof body === "string") return { content: body, type: "text/plain;charset=UTF-8" };
-    if (body instanceof OwnedBytes) return { content: body.bytes, type: undefined };
+    // This comes first, because instanceof would create the stream.
     if (wholeStreamOf(body)?.isUntouched === true) return { content: body as Stream, type: undefined };
+    if (body instanceof OwnedBytes) return { content: body.bytes, type: undefined };
     if (isStream(body)) {
         if (body.locked || isDisturbed(body)) throw new TypeError("the stream is locked, or was already read");
         return { content: body, type: undefined };
