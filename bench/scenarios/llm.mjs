@@ -93,7 +93,7 @@ export async function run({ wanted }) {
     try {
         await rig.start();
         rig.requests = undefined;
-        const models = { fast: [{ service: 'a', model: 'real', secret: 'key-a', price: { input: 0.15, output: 0.6 } }, { service: 'b' }] };
+        const models = { fast: [{ service: 'a', model: 'real', secret: 'key-a', price: { input: 0.15, output: 0.6 } }, { service: 'b', price: {} }] };
         await rig.route('ai', models, { quota: { name: 'spend', unit: 'cost', limit: 1e6 } });
         await rig.gateway.put('route', { name: 'plain', paths: ['/plain/**'], methods: ['POST'], service: 'a' });
         const side = { pid: rig.gateway.children('worker')[0].pid, caller: await rig.caller(), agent };

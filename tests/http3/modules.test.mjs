@@ -20,7 +20,7 @@ const SOURCE = `import { connect } from "cloudflare:sockets";
         events: (request, topic) => eventStream(topic, { initial: [{ data: "hello" }] }),
         piped: (request, topic) => new Response(handlers.events(request, topic).body.pipeThrough(new TransformStream())),
         publish: async (request, topic) => (publish(topic, await request.text()), new Response(null, { status: 202 })),
-        wait: (request) => (request.signal.addEventListener("abort", () => aborted++), fetch(new URL("/held", request.url))),
+        wait: (request) => (request.signal.addEventListener("abort", () => aborted++), fetch(new URL("/held", request.url), request)),
         aborted: () => Response.json(aborted),
         websocket() {
             const [client, server] = new WebSocketPair();
