@@ -57,6 +57,7 @@ const jwt = { 'auth.jwt.issuer': URL, 'auth.jwt.audience': 'api' };
 const forward = { 'auth.forward.url': URL, 'auth.forward.take': ['X-Sample'], 'auth.forward.signInUrl': '/login' };
 const policyNeeds = () => [
     [/^access/, { 'access.deny': ['10.1.0.0/16'] }],
+    [/^access\.clientIntermediates/, { 'access.clientSubject': 'CN=ada' }],
     [/^auth/, jwt],
     [/^auth\.(credentials|key|failures)/, { 'auth.key.header': 'X-Key', 'auth.credentials': 'keys' }],
     [/^auth\.(basic|failures)/, { 'auth.basic.realm': 'shop', 'auth.credentials': 'keys' }],

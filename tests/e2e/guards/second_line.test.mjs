@@ -26,7 +26,7 @@ async function applySite(gateway, site, edit = (text) => text) {
     const modules = JSON.stringify(site).includes('closed') ? [{ name: 'closed', namespace: site.namespace, payloadRaw: 'export const requestModifier = () => 403;' }] : [];
     writeFileSync(file, edit(JSON.stringify({ modules, sites: { [`http://${site.namespace}`]: site } })));
     const { status, stderr } = await cli(gateway.adminUrl, ['apply', '-f', file]);
-    if (status !== 0) assert.match(stderr, /of the same upstream as|replaces the one above|differs: set|both conditions/, JSON.stringify(site) + stderr);
+    if (status !== 0) assert.match(stderr, /of the same upstream as|reaches \S+ of route \S+ without its|replaces the one above|differs: set|both conditions/, JSON.stringify(site) + stderr);
     return status === 0;
 }
 
