@@ -131,9 +131,9 @@ for (const [name, alter] of [['a function', renamed('JSScriptEvaluate')], ['a ho
                 library.install(alter);
                 await signalAndWait(gateway, 'SIGUSR2', /JavaScriptCore library[^]*upgrade failed/);
                 writeFileSync(gateway.file, JSON.stringify({ ...gateway.config, proxy: { ...gateway.config.proxy, global_headers: { 'X-A': 'b' } } }));
-                await signalAndWait(gateway, 'SIGHUP', /not reloaded: the JavaScriptCore library/);
+                await signalAndWait(gateway, 'SIGHUP', /config: the JavaScriptCore library[^]*not reloaded/);
                 writeFileSync(gateway.file, JSON.stringify({ ...gateway.config, routes: gateway.config.routes.slice(1) }));
-                await signalAndWait(gateway, 'SIGHUP', /not reloaded: the JavaScriptCore library/);
+                await signalAndWait(gateway, 'SIGHUP', /config: the JavaScriptCore library[^]*not reloaded/);
                 assert.deepEqual((await findings(gateway)).map((finding) => finding.severity), ['error']);
                 assert.deepEqual(gateway.children('worker'), workers);
 

@@ -81,7 +81,7 @@ test('a missing layer gets one warning, even if asking for it kills; "require" r
     await withGateway({}, async (gateway) => {
         await serveModule(gateway);
         await reload(gateway, { tags: ['new'] }, 'reloaded:');
-        await reload(gateway, { sandbox: { mode: 'require' } }, /not reloaded: sandbox\.mode/);
+        await reload(gateway, { sandbox: { mode: 'require' } }, /sandbox\.mode is require[^]*not reloaded/);
         assert.equal((await gateway.proxy('/')).text, 'ok');
         assert.deepEqual([...gateway.log.matchAll(/warn .*the kernel lacks (\w+)/g)].map((match) => match[1]), ['Landlock', 'seccomp']);
         for (const flags of [[], ['--check']]) {
