@@ -29,6 +29,7 @@ function Item({ f, showRoute }: { f: RequestFailure; showRoute: boolean }): JSX.
                     <span class="mono">{f.code}</span>
                     <span>{ms(f.durationMs)}</span>
                     {f.client && <span>from {f.client}</span>}
+                    {f.caller && <span>caller {f.caller}</span>}
                     {f.node && <span>node {f.node}</span>}
                     {f.request && <span>ID <span class="mono">{f.request}</span></span>}
                 </p>
@@ -40,5 +41,5 @@ function Item({ f, showRoute }: { f: RequestFailure; showRoute: boolean }): JSX.
 }
 
 export function FailureList({ failures, showRoute = false }: { failures: RequestFailure[]; showRoute?: boolean }): JSX.Element {
-    return <ul class="items" aria-label="Failures">{failures.map(f => <Item key={[f.node, f.namespace, f.route, f.firstTime, f.code, f.status, f.route ? f.reason : f.path].join('\n')} f={f} showRoute={showRoute} />)}</ul>;
+    return <ul class="items" aria-label="Failures">{failures.map(f => <Item key={[f.node, f.namespace, f.route, f.firstTime, f.code, f.status, f.caller, f.route ? f.reason : f.path].join('\n')} f={f} showRoute={showRoute} />)}</ul>;
 }

@@ -25,6 +25,7 @@ export interface RequestFailure {
     host?: string;
     path?: string;
     client?: string;
+    caller?: string;
     request?: string;
     durationMs: number;
 }

@@ -23,6 +23,7 @@ interface Session {
     status?: string;
     method?: string;
     path?: string;
+    caller?: string;
     count: number;
     recorded: number;
     startedAt: string;
@@ -48,6 +49,7 @@ const FILTER: Schema = {
 };
 const MORE: Schema = {
     properties: {
+        caller: { type: 'string', description: 'only requests of this authenticated caller' },
         unmatched: { type: 'boolean', alias: 'onlyRequestsWithoutRoute' },
         showHeaders: names('also record the values of these headers; every editor of the namespace can read them'),
         showQuery: names('also record the values of these query parameters'),
@@ -55,7 +57,7 @@ const MORE: Schema = {
 };
 
 const filterOf = (s: Session): string =>
-    [s.route ? `route ${displayName('route', s.namespace, s.route)}` : s.unmatched ? 'requests without a route' : `namespace ${s.namespace}`, s.status && `status ${s.status}`, s.method, s.path].filter(Boolean).join(', ');
+    [s.route ? `route ${displayName('route', s.namespace, s.route)}` : s.unmatched ? 'requests without a route' : `namespace ${s.namespace}`, s.status && `status ${s.status}`, s.method, s.path, s.caller && `caller ${s.caller}`].filter(Boolean).join(', ');
 
 function StartForm({ base, namespace, route }: Props): JSX.Element {
     const [value, setValue] = useState<Fields>({ namespace, count: 5, seconds: 60 });

@@ -33,6 +33,7 @@ export interface Trace {
     host: string;
     path: string;
     client: string;
+    caller?: string;
     sourceObject?: string;
     status: number;
     durationMs: number;
@@ -82,7 +83,7 @@ export function Waterfall({ trace: t, namespace, open }: { trace: Trace; namespa
                 <StatusCode status={t.status} /> <b class="mono">{t.method} {t.path}</b> {t.failure?.reason}{' '}
                 <span class="faint">{time(t.durationMs)} · {new Date(t.time).toLocaleTimeString('en-GB')}</span>
             </summary>
-            <p class="details"><SourceObject of={t.sourceObject} /><span>host {t.host}</span><span>from {t.client}</span>{t.node && <span>node {t.node}</span>}<span>ID <span class="mono">{t.request}</span></span></p>
+            <p class="details"><SourceObject of={t.sourceObject} /><span>host {t.host}</span><span>from {t.client}</span>{t.caller && <span>caller {t.caller}</span>}{t.node && <span>node {t.node}</span>}<span>ID <span class="mono">{t.request}</span></span></p>
             <div class="axis" aria-hidden="true"><span><span>0</span><span>{time(total / 2)}</span><span>{time(total)}</span></span></div>
             <ol class="waterfall" aria-label="Waterfall">{t.steps.map(s => <Row s={s} namespace={namespace} total={total} />)}</ol>
             {t.truncated && <p class="fault">The trace is too large: some steps or headers are missing.</p>}

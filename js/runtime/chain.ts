@@ -8,6 +8,7 @@ import { FETCH_URL, FUNCTIONS, Kind, type AnyFunction, type Handler } from "./ex
 import { logLine } from "./console";
 import { describeUncaught } from "./error_report";
 import { describe, GatewayError, typeOf } from "./errors";
+import { upstreamUrl } from "./fetch_url";
 import { EARLY_HANDLER, GUARD_HANDLER } from "./guard";
 import { host, Level, Num, Outcome } from "./host";
 import { runPolicyHandler } from "./policy_handlers";
@@ -335,7 +336,7 @@ function resultText(kind: Kind, ctx: Context, value: unknown, last: Link | undef
     if (value === SERVICE_CHOOSES) return undefined;
     const url = value === null || value === undefined ? "" : String(value);
     if (url === "") throw new GatewayError("fetchUpstream returned an invalid URL");
-    return url.includes("://") || url.startsWith("unix:/") ? url : `http://${url}`;
+    return upstreamUrl(url);
 }
 
 // Lets promises settle; returns what the call has come to by then.

@@ -3,16 +3,17 @@
 import type { Link } from "./chain";
 import { requireAlive, requireOwner } from "./current";
 import { GatewayError } from "./errors";
-import { fetchRoute } from "./fetch_route";
+import { fetchRoute, fetchService } from "./fetch_route";
 import { fetchUrl } from "./fetch_url";
 import { combinedEntries, compareWithHost, Fields, Headers, linesOf } from "./fields";
 import { forward, originOf } from "./forward";
 import { dropOverriddenSpellings } from "./header_spellings";
 import { host, Num, Resource, Side, Text } from "./host";
+import { callerText } from "./identity";
 import { postAnswer } from "./outbox";
 import type { Query } from "./query";
 import { setLogField } from "./log_fields";
-import { reject } from "./reject";
+import { checkRejection, reject } from "./reject";
 import { Request } from "./request";
 import { Response } from "./response";
 import { ScriptContext } from "./script_context";
@@ -85,7 +86,7 @@ function upgrade(handle: number, response: WebResponse): void {
     webSockets().respond(handle, socket);
 }
 
-const NO_OPTIONS = Object.freeze({});
+export const NO_OPTIONS = Object.freeze({});
 
 // Rarely used state. The engine keeps six fields in an object, and needs further allocations for more.
 class Extras {
@@ -314,6 +315,11 @@ export class Context {
         ctx.#upstream = undefined;
     }
 
+    // The next service() asks the host again.
+    static forgetService(ctx: Context): void {
+        delete ctx.#extras?.resources?.[Resource.Service];
+    }
+
     get id(): string {
         return host.text(this.#handle, Text.Id);
     }
@@ -332,6 +338,10 @@ export class Context {
         return fetchRoute(this.#handle, input, init);
     }
 
+    fetchService(name: unknown, input: unknown, init?: unknown): Promise<WebResponse> {
+        return fetchService(this.#handle, name, input, init);
+    }
+
     describeRoute(name: unknown): unknown {
         requireOwner(this.#handle, "the ctx");
         return JSON.parse(host.describeRoute(this.#handle, String(name)));
@@ -343,7 +353,7 @@ export class Context {
 
     reject(status: unknown, code: unknown, message: unknown, headers?: unknown): object {
         if (Context.isRetrying(this)) throw new GatewayError("the request is already being retried");
-        const rejection = reject(this.#handle, status, code, message, headers);
+        const rejection = reject(this.#handle, checkRejection(status, code, message, headers));
         this.#answered = "rejected";
         return rejection;
     }
@@ -389,12 +399,17 @@ export class Context {
         return (Context.#extrasOf(this).caller ??= JSON.parse(host.text(this.#handle, Text.Caller) || "null") as unknown);
     }
 
+    setCaller(identity: unknown): void {
+        host.setCaller(this.#handle, callerText(identity));
+        Context.#extrasOf(this).caller = undefined;
+    }
+
     route(): unknown {
         return Context.#resource(this, Resource.Route);
     }
 
     service(): unknown {
-        if (this.#request !== undefined && Request.takeServiceChange(this.#request)) delete this.#extras?.resources?.[Resource.Service];
+        if (this.#request !== undefined && Request.takeServiceChange(this.#request)) Context.forgetService(this);
         return Context.#resource(this, Resource.Service);
     }
 
@@ -406,7 +421,8 @@ export class Context {
         requireAlive(ctx.#handle);
         const resources = (Context.#extrasOf(ctx).resources ??= []);
         if (what in resources) return resources[what];
-        const found = JSON.parse(host.resource(ctx.#handle, what)) as { name: string } | null;
+        const found = JSON.parse(host.resource(ctx.#handle, what)) as { name: string; endpoints?: unknown } | null;
+        if (found !== null && what === Resource.Service) found.endpoints = JSON.parse(host.resource(ctx.#handle, Resource.Endpoints));
         if (found !== null)
             Object.defineProperty(found, "getName", { value: () => found.name, enumerable: false });
         return (resources[what] = found);

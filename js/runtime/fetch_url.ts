@@ -37,3 +37,8 @@ export function fetchUrl(text: string, mayBeLocal = false): string {
     if (!/^https?:/.test(url)) throw new TypeError(`"${url}" is not an http or https URL`);
     return (last = url);
 }
+
+// The upstream that a module chooses. HOST:PORT means HTTP.
+export function upstreamUrl(url: string): string {
+    return url.includes("://") || url.startsWith("unix:/") ? url : `http://${url}`;
+}

@@ -320,7 +320,10 @@ export interface Host {
 
     // These also work after the response.
     routeOrigin(handle: number): string;
-    saveContinuation(handle: number, position: number, strippedLength: number, layer: number, isDetached: boolean): void;
+    saveContinuation(handle: number, position: number, strippedLength: number, layer: number, isDetached: boolean, service?: string, url?: string): void;
+    checkTarget(handle: number, service: string | undefined, url: string | undefined): string | undefined; // why next() cannot go there
+    chooseTarget(handle: number, service: string | undefined, url: string | undefined): void;
+    setCaller(handle: number, identity: string): void;
     untrustedOrigin(handle: number): string; // "": that of the request is trusted
     chooseContinuation(handle: number, position: number): void;
     markPartial(handle: number, isUsed: boolean): void;
@@ -339,7 +342,7 @@ export interface Host {
     subscriberDrain(handle: number, number: number): void;
     subscriberConnect(handle: number, number: number, socketHandle: number, socketId: number): void;
     subscriberSet(handle: number, number: number, topic: string, subscribes: boolean): void;
-    rateTake(key: string, window: string, isClusterWide: boolean): number; // 0, or the seconds until there is a token
+    rateTake(key: string, window: string, isClusterWide: boolean, cost: number): [wait: number, remaining: number]; // wait is in seconds; 0: success
     quotaList(handle: number): string; // JSON
     quotaReserve(handle: number, name: string, amount: number): number; // see src/script/script_quotas.h
     quotaRetryAfter(handle: number): number;

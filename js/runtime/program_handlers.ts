@@ -15,7 +15,7 @@ import { describeAll } from "./error_report";
 import { GatewayError, typeOf } from "./errors";
 import type { AnyFunction, Handler } from "./exports";
 import { fetchHook } from "./fetch_hook";
-import { fetchRoute } from "./fetch_route";
+import { fetchRoute, fetchService } from "./fetch_route";
 import { GUARD_HANDLER } from "./guard";
 import { host, Level, Num, Redirect } from "./host";
 import { requestOf } from "./received";
@@ -92,6 +92,10 @@ export class ExecutionContext {
 
     fetchRoute(input: unknown, init?: unknown): Promise<Response> {
         return fetchRoute(this.#handle, input, init);
+    }
+
+    fetchService(name: unknown, input: unknown, init?: unknown): Promise<Response> {
+        return fetchService(this.#handle, name, input, init);
     }
 
     // In the request phase: passes the request on if fetch() throws before forwarding it.

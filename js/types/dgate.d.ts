@@ -471,6 +471,8 @@ interface DGateRoute {
 interface DGateService {
     readonly name: string;
     readonly namespace: string;
+    /** The endpoints that get new clients, also discovered ones, with their health on this node. */
+    readonly endpoints: readonly { readonly url: string; readonly healthy: boolean }[];
     /** The upstream URLs; empty with service discovery. */
     readonly urls: readonly string[];
     /** Service discovery: the DNS name of the SRV records ("": none), and the endpoints' scheme. */
@@ -794,6 +796,13 @@ interface DGateContext<Options = Record<string, any>> {
      */
     fetchRoute(input: string | URL | Request, options?: DGateFetchRouteOptions): Promise<Response>;
     /**
+     * Sends a request to a service, through its pool and balancer, without guards, policies or the
+     * client's credentials. input is a path, or a URL or Request of the request's own origin.
+     */
+    fetchService(name: string, input: string | URL | Request, options?: RequestInit): Promise<Response>;
+    /** In a guard: sets the request's caller, unless auth has set one. */
+    setCaller(identity: DGateIdentity): void;
+    /**
      * In a responseModifier or errorHandler: discards the response or failure, and starts over from
      * the client's request with the first requestModifier. Only the values of set() remain. Returns
      * false if that is not possible, as after 8 retries.
@@ -1020,6 +1029,11 @@ declare module "dgate" {
          * and certificate. input is a path, or a URL or Request of the request's own origin.
          */
         fetchRoute(input: string | URL | Request, options?: DGateFetchRouteOptions): Promise<Response>;
+        /**
+         * Sends a request to a service, through its pool and balancer, without guards, policies or the
+         * client's credentials. input is a path, or a URL or Request of the request's own origin.
+         */
+        fetchService(name: string, input: string | URL | Request, options?: RequestInit): Promise<Response>;
     }
     /**
      * A Workers-style default export. Env holds the allowed environment variables and the
@@ -1032,24 +1046,19 @@ declare module "dgate" {
         scheduled?: ScheduledHandler<Env>;
     }
     /** The third argument of middleware. */
-    export interface MiddlewareContext<Env = DGateEnv, Props = any> extends ExecutionContext<Props> {
+    export interface MiddlewareContext<Env = DGateEnv, Props = any>
+        extends ExecutionContext<Props>, Omit<DGateContext<Props>, "request" | "query" | "response" | "upstream" | "retry"> {
         /** The allowed environment variables and the namespace's secrets. */
         readonly env: Env;
-        /** Returns a decoded parameter of the route's path, or "". */
-        pathParam(name: string): string;
-        pathParams(): Record<string, string>;
-        /** Returns a value that a module of this request has set, or null. */
-        get<T = any>(key: unknown): T | null;
-        set(key: unknown, value: unknown): void;
     }
     /**
      * Runs the rest of the route as this request's caller, and resolves to its response, also to an
-     * error's. A path keeps the query unless it has one.
+     * error's. A path keeps the query unless it has one. target applies to this call.
      */
-    export type Next = (request?: Request | URL | string) => Promise<Response>;
+    export type Next = (request?: Request | URL | string, target?: { service: string; url?: never } | { url: string | URL; service?: never }) => Promise<Response>;
     /** Makes middleware, which must be the module's default export. */
     export function middleware<Env = DGateEnv, Props = any>(
-        handler: (request: Request, next: Next, ctx: MiddlewareContext<Env, Props>) => Response | PromiseLike<Response>,
+        handler: (request: Request, next: Next, ctx: MiddlewareContext<Env, Props>) => Response | Rejection | PromiseLike<Response | Rejection>,
     ): object;
     /** The first argument of scheduled(). */
     export interface ScheduledController {
@@ -1129,8 +1138,10 @@ declare module "dgate" {
         options?: {
             /** Which workers share the count. The default is "node". */
             scope?: "node" | "cluster";
+            /** How many requests this one counts as. The default is 1; 0 only looks. */
+            cost?: number;
         },
-    ): Promise<{ success: boolean; retryAfter: number }>;
+    ): Promise<{ success: boolean; retryAfter: number; remaining: number }>;
     /** The module "dgate/http". */
     export const http: typeof import("dgate/http");
     /** The module "dgate/state". */

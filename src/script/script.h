@@ -28,6 +28,7 @@ struct route_modules;
 struct script_log_fields;
 struct script_quotas;
 struct script_rate;
+struct script_rate_result;
 struct script_run;
 struct tcp_client_pool;
 struct websocket;
@@ -242,9 +243,8 @@ struct script_host {
     bool (*cache_set)(void *user, struct str ns, struct str key, struct str value, double ttl_s,
                       struct err *e);
     bool (*cache_delete)(void *user, struct str ns, struct str key); /* true if it existed */
-    /* Takes a token for limit(). Sets *wait_ns to 0, or to the time until there is one. Returns false
-     * if the counts are not available. May be NULL. */
-    bool (*take_token)(void *user, const struct script_rate *rate, uint64_t *wait_ns);
+    /* Takes tokens for limit(). Returns false if the counts are not available. May be NULL. */
+    bool (*take_token)(void *user, const struct script_rate *rate, struct script_rate_result *ret);
     struct script_http_cache *http_cache; /* for the Cache API; borrowed; NULL: not available */
     struct script_metrics *metrics; /* for dgate/metrics; borrowed; NULL: nothing is recorded */
     struct pubsub_hub *pubsub;      /* for dgate/pubsub; borrowed; NULL: not available */
@@ -306,6 +306,12 @@ struct script_segment {
     bool is_last;
 };
 
+/* The option service or url of next(). Both are empty for a call that chooses neither. */
+struct script_target {
+    struct str service;
+    struct str url;
+};
+
 /* Where a subrequest continues its route (proxy/request/modules/next/module_continuation.h). */
 struct script_continuation {
     uint32_t position; /* names it among those of its parent; never 0 */
@@ -326,7 +332,8 @@ struct script_routes {
     /* Appends the JSON of ctx.describeRoute(). Returns false if out is full. */
     bool (*describe)(struct script_routes *routes, struct str name, struct buf *out);
     /* Saves the state of the request, which is stream_user, for continuations. */
-    void (*save)(struct script_routes *routes, void *request, const struct script_continuation *c);
+    void (*save)(struct script_routes *routes, void *request, const struct script_continuation *c,
+                 const struct script_target *target);
     /* Returns the transport to a saved position, borrowed from routes, or NULL. */
     struct http_client *(*find)(struct script_routes *routes, uint32_t position);
 };
@@ -361,6 +368,14 @@ struct script_stream_ops {
     bool (*may_enter_layer)(void *user);
     /* Sets the service of the request and its exchange. Returns false if there is no such one. */
     bool (*choose_service)(void *user, struct str name);
+    /* Returns false and fills e if next() cannot go to that target. */
+    bool (*check_target)(void *user, const struct script_target *target, struct err *e);
+    /* Sets the target of the running layer's first next(). Returns false if that is not possible. */
+    bool (*choose_target)(void *user, const struct script_target *target);
+    /* Appends ctx.service().endpoints as JSON. Returns false if out is full. May be NULL. */
+    bool (*list_endpoints)(void *user, struct buf *out);
+    /* ctx.setCaller(); identity is JSON. Returns NULL, or why that is not possible. */
+    const char *(*set_caller)(void *user, struct str module, struct str identity);
     /* request().pinEndpoint(). Returns false at the arena's limit. */
     bool (*pin_endpoint)(void *user, struct str id);
     /* upstream().endpoint; empty: unknown. */
@@ -476,8 +491,6 @@ struct script_exchange {
 
     const struct model_route *route;
     const struct model_service *service; /* NULL: none */
-    const struct str *endpoint_urls;     /* the service's endpoints: see endpoint_set.h */
-    size_t endpoint_count;
     /* Returns the host[:port] of the client's URL, or empty if the configuration names it. It gets
      * host_user. May be NULL. */
     struct str (*untrusted_host)(const void *user);

@@ -1,4 +1,4 @@
-/* Module rate limit: the arguments of one call of limit(), for script_host.take_token. */
+/* Module rate limit: the arguments and the result of one call of limit(), for script_host.take_token. */
 #ifndef SCRIPT_SCRIPT_RATE_H
 #define SCRIPT_SCRIPT_RATE_H
 
@@ -10,6 +10,12 @@ struct script_rate {
     struct str key;
     struct rate window;
     enum rate_scope scope;
+    uint32_t cost; /* at most the burst; 0: takes nothing, but asks for one token */
+};
+
+struct script_rate_result {
+    uint64_t wait_ns; /* until there are enough tokens; 0: success */
+    uint32_t remaining;
 };
 
 #endif

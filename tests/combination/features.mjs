@@ -206,6 +206,7 @@ const rejectsBy = (header) => ({
 const MODULE_ROWS = {
     middleware: { ...rejectsBy('x-stop'), rare: false, excludes: ['llm', 'mcpServer', 'module watchEvents'], acted: hasHeader('x-middleware') },
     wraps: { rare: false, acted: hasHeader('x-wrapped') },
+    context: { ...rejectsBy('x-refuse'), acted: hasHeader('x-remaining') },
     returnError: rejectsBy('x-deny'),
     longNumbers: {
         check({ request, response }) {

@@ -192,6 +192,15 @@ export const FILTERS = {
         r.headers.set("x-wrapped", "1");
         return x < 0.7 ? r : new Response(r.body, r);
     });`,
+    context: `import { limit, middleware } from "dgate";
+    export default middleware(async (q, proceed, ctx) => {
+        ctx.setLogField("endpoints", ctx.service()?.endpoints.length ?? 0);
+        if (q.headers.has("x-refuse")) return ctx.reject(409, "planned", "planned");
+        const { remaining } = await limit(ctx.route().name, "1000/1s", { cost: 0 });
+        const r = await proceed(q);
+        r.headers.set("x-remaining", String(remaining));
+        return r;
+    });`,
     // The timer of one request may call next() for others.
     wrapsTwice: `import { middleware } from "dgate";
     const tasks = [];

@@ -14,6 +14,7 @@ import { sendEdits } from "../fields";
 import { host, Level, Num, Side } from "../host";
 import { ExecutionContext, type Loaded } from "../program_handlers";
 import { requestOf, responseOf } from "../received";
+import type { RejectionArguments } from "../reject";
 import { endedError, keepUntilSettled, lateResult, snapshotRequest } from "../request_end";
 import { Upstream } from "../upstream";
 import { hasBody, ownerOf, peekContent } from "../web/body";
@@ -25,6 +26,7 @@ import { MiddlewareContext } from "./context";
 import { noteFurther, notePassed, noteReplaced } from "./further_responses";
 import { handOver, restoreCoding } from "./handed_response";
 import { applyToClientRequest, BODY_SENT, furtherCall, passedOf, type Passed } from "./passed_request";
+import { targetOf } from "./target";
 
 // Middleware, or a program that acts as such.
 export interface Layer {
@@ -90,6 +92,7 @@ export class MiddlewareCall {
     #isBodySent = false; // by the host, which has not kept it
     #isPlain = false; // the first next() has changed only headers, and has no signal
     #hasFurther = false;
+    #rejection: RejectionArguments | undefined; // of ctx.reject(); it takes the place of the result
     #first: Resolvers<Response> | undefined; // the next() that waits for its response
 
     constructor(context: Context, module: Loaded, outer: MiddlewareCall | undefined) {
@@ -120,6 +123,7 @@ export class MiddlewareCall {
         const shared = call.#shared;
         if (call.#index > 0 && host.number(state.handle, Num.Layer) < call.#index) {
             call = call.#abandon(host.number(state.handle, Num.Layer));
+            if (Context.hasRejected(context)) Context.discardResponse(context); // it has become the upstream's
             Context.discardUpstream(context);
             Context.openUpstream(context);
         }
@@ -132,7 +136,17 @@ export class MiddlewareCall {
     }
 
     protected makeContext(): ExecutionContext {
-        return new MiddlewareContext(this.context, this.module, this.request);
+        return new MiddlewareContext(this.context, this.module, this.request, this);
+    }
+
+    // The host learns of it with the result, because it may be waiting for the upstream or running an inner layer now.
+    reject(rejection: RejectionArguments): void {
+        if (this.#rejection !== undefined || this.hasResult) throw new GatewayError("a response was already sent");
+        this.#rejection = rejection;
+    }
+
+    get hasPassedOn(): boolean {
+        return this.#phase !== Phase.Request;
     }
 
     protected invoke(ctx: ExecutionContext): unknown {
@@ -241,7 +255,9 @@ export class MiddlewareCall {
 
     #finish(): void {
         try {
-            this.#outcome?.();
+            if (this.#rejection === undefined) return this.#outcome?.();
+            this.context.reject(...this.#rejection);
+            this.leave();
         } catch (error) {
             this.fail(error);
         }
@@ -322,9 +338,9 @@ export class MiddlewareCall {
 
     protected next(input: unknown, more: unknown): Promise<Response> {
         try {
-            if (more !== undefined) throw new TypeError("next() takes one argument: write next(new Request(request, options))");
+            if (this.#rejection !== undefined) throw new TypeError("next() cannot follow ctx.reject()");
             const isLeft = this.#phase === Phase.Abandoned || (this.#outer !== undefined && this.hasResult);
-            return this.asOwner(() => (this.hasEnded || isLeft ? lateResult() : this.pass(passedOf(input, this.request))));
+            return this.asOwner(() => (this.hasEnded || isLeft ? lateResult() : this.pass(passedOf(input, this.request, targetOf(this.state.handle, more)))));
         } catch (error) {
             return Promise.reject(error as Error);
         }
@@ -384,7 +400,7 @@ export class MiddlewareCall {
     protected sendFurther(passed: Passed, number: number): Promise<Response> {
         const { handle } = this.state;
         const call = furtherCall(handle, passed, this.request);
-        host.saveContinuation(handle, number, this.stripped(), this.#index, false);
+        host.saveContinuation(handle, number, this.stripped(), this.#index, false, passed.target?.service, passed.target?.url);
         return send({ ...call, routeOf: handle, position: number });
     }
 

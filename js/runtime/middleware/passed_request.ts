@@ -5,12 +5,13 @@ import { fetchUrl } from "../fetch_url";
 import { editsOf, Fields, Headers, sendEdits } from "../fields";
 import { forwardBody, forwardHeaders, forwardLine, GATEWAY_HEADERS, hasOriginOf, originOf } from "../forward";
 import { dropOverriddenSpellings } from "../header_spellings";
-import { Redirect, Side } from "../host";
+import { host, Redirect, Side } from "../host";
 import { ClientSignal } from "../request_end";
 import { takeContent } from "../web/body";
 import { isInstance } from "../web/load";
 import { givenSignal, hasReadHeaders, requestIn, type Request, type Signal } from "../web/request";
 import { partOf } from "../web/url_parts";
+import type { Target } from "./target";
 
 export interface Passed {
     readonly request: Pick<Request, "method" | "headers">;
@@ -18,6 +19,7 @@ export interface Passed {
     readonly body: Call["body"];
     readonly signal: Signal | null;
     readonly redirect?: Redirect;
+    readonly target?: Target | undefined;
 }
 
 export const BODY_SENT = "the request body was already read or sent: pass request.clone() to its first use";
@@ -32,7 +34,7 @@ function urlOf(input: unknown, incoming: Request): string {
 }
 
 // Takes the body out of the request.
-export function passedOf(input: unknown, incoming: Request): Passed {
+export function passedOf(input: unknown, incoming: Request, target?: Target): Passed {
     const given = input === undefined ? incoming : requestIn(input);
     const request = given ?? incoming;
     const url = given === incoming ? undefined : (given?.url ?? urlOf(input, incoming));
@@ -40,7 +42,7 @@ export function passedOf(input: unknown, incoming: Request): Passed {
         throw new TypeError(`next() stays on ${originOf(incoming.url)}: use fetch() for ${originOf(url)}`);
     if (request.bodyUsed) throw new TypeError(BODY_SENT);
     const signal = givenSignal(request);
-    return { request, url, body: takeContent(request), signal: signal instanceof ClientSignal ? null : signal };
+    return { request, url, body: takeContent(request), signal: signal instanceof ClientSignal ? null : signal, target };
 }
 
 function headersToSend(handle: number, request: Passed["request"]): Headers {
@@ -50,7 +52,8 @@ function headersToSend(handle: number, request: Passed["request"]): Headers {
 }
 
 // Makes it the client's request. Returns a promise if the body must be read first.
-export function applyToClientRequest(handle: number, { request, url, body }: Passed, incoming: Request): Promise<void> | undefined {
+export function applyToClientRequest(handle: number, { request, url, body, target }: Passed, incoming: Request): Promise<void> | undefined {
+    if (target !== undefined) host.chooseTarget(handle, target.service, target.url);
     if (url !== undefined) forwardLine(handle, request.method, url);
     if (request === incoming) {
         if (hasReadHeaders(incoming)) sendEdits(request.headers, handle, Side.Request);

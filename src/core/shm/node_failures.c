@@ -91,6 +91,8 @@ static uint32_t claim(struct node_failures *f, uint64_t key)
 static uint64_t fingerprint_of(const struct node_failures_entry *e)
 {
     uint64_t hash = e->status;
+    if (e->caller.len > 0)
+        hash = hash_bytes(hash, utf8_cut(e->caller, NODE_FAILURES_CALLER_MAX));
 #define X(member, max, is_identifying)                                                             \
     hash = hash_bytes(hash, utf8_cut(e->member, (is_identifying) ? (max) : 0));
     NODE_FAILURES_STRINGS(X)
@@ -128,13 +130,29 @@ static bool lock(struct head *h, int64_t now_ms)
     return is_free && atomic_compare_exchange_strong(&h->locked_ms, &held, now_ms);
 }
 
+/* The caller follows the client's address and this byte. A length of its own would change the layout,
+ * which the workers of the last release share. */
+#define CALLER_SEPARATOR '\t'
+
+static struct str join_caller(struct str client, struct str caller, char *space)
+{
+    char *at = space;
+    (void)str_copy_to(&at, client);
+    *at++ = CALLER_SEPARATOR;
+    (void)str_copy_to(&at, utf8_cut(caller, NODE_FAILURES_CALLER_MAX));
+    return (struct str){space, (size_t)(at - space)};
+}
+
 static void write_body(struct body *b, const struct node_failures_entry *e)
 {
-    const struct str texts[] = {
+    char joined[NODE_FAILURES_TEXT_MAX] __attribute__((uninitialized));
+    struct str texts[] = {
 #define X(member, max, is_identifying) utf8_cut(e->member, max),
         NODE_FAILURES_STRINGS(X)
 #undef X
     };
+    if (e->caller.len > 0)
+        texts[TEXT_client] = join_caller(texts[TEXT_client], e->caller, joined);
     char *at = b->text;
     b->duration_us = e->duration_us;
     b->status = e->status;
@@ -200,6 +218,9 @@ static bool unpack(const struct body *b, char *text, struct node_failures_entry 
     at += ret->member.len;
     NODE_FAILURES_STRINGS(X)
 #undef X
+    const size_t end = str_index(ret->client, CALLER_SEPARATOR, 0);
+    ret->caller = str_skip(ret->client, end < ret->client.len ? end + 1 : end);
+    ret->client.len = end;
     return at == size;
 }
 

@@ -19,7 +19,8 @@ struct node_failures {
 enum {
     NODE_FAILURES_PER_CLASS = 8,
     NODE_FAILURES_PER_KEY = 2 * NODE_FAILURES_PER_CLASS,
-    NODE_FAILURES_TEXT_MAX = 640,     /* all strings of a failure; the last ones are truncated */
+    NODE_FAILURES_TEXT_MAX = 640, /* all strings of a failure; the last ones are truncated */
+    NODE_FAILURES_CALLER_MAX = 100,
     NODE_FAILURES_NO_NAMESPACE = 2,   /* the key for requests that reach no namespace */
     NODE_FAILURES_PASSWORD_QUEUE = 3, /* the key for overflows of a password queue */
     NODE_FAILURES_WORKER_DEATH = 4,   /* the key for workers that died */
@@ -48,6 +49,7 @@ struct node_failures_entry {
     uint64_t duration_us;
     uint16_t status; /* 0: no response */
     bool is_client_error;
+    struct str caller; /* its name; it tells failures apart */
 #define X(member, max, is_identifying) struct str member;
     NODE_FAILURES_STRINGS(X)
 #undef X

@@ -77,13 +77,19 @@ static struct node_rate_bucket *bucket_of(struct node_rate *r, uint64_t key, uin
 uint64_t node_rate_take(struct node_rate *r, uint64_t key, const struct node_rate_limit *limit,
                         uint64_t now_ns)
 {
-    assert(limit->period_ns > 0 && limit->burst > 0 &&
+    return node_rate_take_many(r, key, limit, 1, now_ns);
+}
+
+uint64_t node_rate_take_many(struct node_rate *r, uint64_t key, const struct node_rate_limit *limit,
+                             uint32_t cost, uint64_t now_ns)
+{
+    assert(limit->period_ns > 0 && cost > 0 && cost <= limit->burst &&
            limit->period_ns < (UINT64_C(1) << 62) / limit->burst);
     struct node_rate_bucket *b = bucket_of(r, key, now_ns);
     uint64_t capacity_ns = limit->period_ns * limit->burst;
     uint64_t old = atomic_load_explicit(&b->full_at_ns, memory_order_relaxed);
     for (;;) {
-        uint64_t next = (old > now_ns ? old : now_ns) + limit->period_ns;
+        uint64_t next = (old > now_ns ? old : now_ns) + limit->period_ns * cost;
         if (next - now_ns > capacity_ns)
             return next - now_ns - capacity_ns;
         if (atomic_compare_exchange_weak_explicit(&b->full_at_ns, &old, next, memory_order_relaxed,

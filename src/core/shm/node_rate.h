@@ -33,6 +33,10 @@ struct node_rate_limit {
 uint64_t node_rate_take(struct node_rate *r, uint64_t key, const struct node_rate_limit *limit,
                         uint64_t now_ns);
 
+/* The same for cost tokens, from 1 to the burst. It takes all of them or none. */
+uint64_t node_rate_take_many(struct node_rate *r, uint64_t key, const struct node_rate_limit *limit,
+                             uint32_t cost, uint64_t now_ns);
+
 struct node_rate_level {
     uint32_t tokens;
     uint64_t wait_ns;   /* until a token is available */

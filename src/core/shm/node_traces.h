@@ -38,7 +38,8 @@ enum node_traces_state {
     X(method, 32)                                                                                  \
     X(path, 256)                           /* a prefix */                                          \
     X(show_headers, NODE_TRACES_LIST_SIZE) /* names, separated by commas */                        \
-    X(show_query, NODE_TRACES_LIST_SIZE)                                                           \
+    X(show_query, NODE_TRACES_LIST_SIZE - NODE_TRACES_NAME_SIZE)                                   \
+    X(caller, NODE_TRACES_NAME_SIZE) /* from the space of that list, so the layout stays */        \
     X(author, NODE_TRACES_NAME_SIZE)
 
 struct node_traces_session {

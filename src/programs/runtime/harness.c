@@ -70,14 +70,15 @@ static bool on_cache_delete(void *user, struct str ns, struct str key)
     return s->cache.node != NULL && module_cache_delete(&s->cache, ns, key);
 }
 
-static bool on_take_token(void *user, const struct script_rate *rate, uint64_t *wait_ns)
+static bool on_take_token(void *user, const struct script_rate *rate,
+                          struct script_rate_result *ret)
 {
     struct harness *s = user;
     if (s->cache.node == NULL)
         return false;
     set_cache_time(s);
     const uint64_t now_ns = s->cache.stopped_ns != 0 ? s->cache.stopped_ns : now_mono_ns();
-    *wait_ns = module_rate_take(s->cache.node, NULL, rate, now_ns);
+    *ret = module_rate_take(s->cache.node, NULL, rate, now_ns);
     return true;
 }
 

@@ -264,6 +264,35 @@ struct policy_caller *policy_caller_from_module(struct str module, struct str id
     return c;
 }
 
+#define NAME_HEADER   STR("X-DGate-Caller")
+#define GROUPS_HEADER STR("X-DGate-Caller-Groups")
+
+static bool add_header(struct http_headers *headers, struct arena *a, struct str name,
+                       struct str value)
+{
+    return value.len == 0 || !http_head_is_value(value) || http_head_add(headers, a, name, value);
+}
+
+bool policy_caller_set_headers(const struct policy_caller *c, struct http_headers *headers,
+                               struct arena *a)
+{
+    if (c->is_of_guard) /* modules have run, and may have set them */
+        policy_caller_remove_headers(headers);
+    return add_header(headers, a, NAME_HEADER, c->name) &&
+           add_header(headers, a, GROUPS_HEADER, policy_caller_groups(c, a));
+}
+
+void policy_caller_remove_headers(struct http_headers *headers)
+{
+    (void)http_head_remove(headers, NAME_HEADER);
+    (void)http_head_remove(headers, GROUPS_HEADER);
+}
+
+bool policy_caller_is_header(struct str name)
+{
+    return str_eq_nocase(name, NAME_HEADER) || str_eq_nocase(name, GROUPS_HEADER);
+}
+
 struct policy_caller *policy_caller_ref(struct policy_caller *c)
 {
     assert(c->refs > 0 && c->refs < UINT32_MAX);

@@ -13,6 +13,7 @@ struct json_view;
 struct policy_caller {
     uint32_t refs;
     bool name_is_subject; /* the claim sub is a string, and name is its value */
+    bool is_of_guard;     /* from ctx.setCaller(), after the steps that authenticate and count */
     struct str by;        /* the method */
     struct str id;        /* unique among the callers of a route */
     struct str name;      /* for logs and upstreams */
@@ -64,6 +65,15 @@ struct str policy_caller_claim(const struct policy_caller *c, struct str name, s
 /* Returns the groups as "gold,silver", allocated in a. Percent-encodes what an upstream would
  * misread: commas, "%", control characters, and spaces at either end of a name. */
 struct str policy_caller_groups(const struct policy_caller *c, struct arena *a);
+
+/* Set and remove X-DGate-Caller and X-DGate-Caller-Groups, whose values borrow from c and a. The
+ * first returns false at the arena's limit. */
+bool policy_caller_set_headers(const struct policy_caller *c, struct http_headers *headers,
+                               struct arena *a) __attribute__((warn_unused_result));
+void policy_caller_remove_headers(struct http_headers *headers);
+
+/* Returns true for the names of those headers. */
+bool policy_caller_is_header(struct str name);
 
 /* Returns {"id", "by", "name", "groups", "claims"}, as modules see it, allocated in a. */
 struct str policy_caller_to_json(const struct policy_caller *c, struct arena *a);

@@ -7,7 +7,6 @@
 #include "http/client_base/client_stream.h"
 #include "proxy/catalog/catalog_lookup.h"
 #include "proxy/catalog/catalog_route.h"
-#include "proxy/policy_api/policy_caller.h"
 #include "proxy/request/client_ip.h"
 #include "proxy/request/proxy_listener.h"
 
@@ -64,8 +63,6 @@ void proxy_policy_finish(struct proxy_request *r)
             table->types[id]->finish(r, r->policy_slots[id]);
     }
     caller_lease_end(&r->caller_lease);
-    policy_caller_unref(r->caller);
-    r->caller = NULL;
     r->policy_slots = NULL;
     r->filters = NULL;
 }

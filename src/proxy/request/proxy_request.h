@@ -93,6 +93,7 @@ struct trusted_proxies_claims;
       proxy_request_has_function(r, SCRIPT_FETCH_UPSTREAM))                                        \
     X(UPSTREAM_FETCHED, proxy_modules_upstream_fetched,                                            \
       proxy_request_has_function(r, SCRIPT_FETCH_UPSTREAM))                                        \
+    X(MODULE_CHOICES, proxy_modules_apply_choices, r->modules != NULL)                             \
     X(REWRITE, proxy_policy_step, policy_has(r->policy, POLICY_REWRITE))                           \
     X(REQUEST_HEADERS, proxy_policy_step, policy_has(r->policy, POLICY_REQUEST_HEADERS))           \
     X(BEFORE_UPSTREAM, proxy_policy_step, policy_has(r->policy, POLICY_BEFORE_UPSTREAM))           \
@@ -378,6 +379,7 @@ struct proxy_request {
     bool is_observed; /* a trace session may want it: see diagnose/request_trace.h */
     bool timer_fired;
     bool is_continuation; /* a subrequest for the rest of a route: see module_continuation.h */
+    bool is_service_call; /* a continuation with only a service: see service_call.h */
     /* A continuation that lacks its parent's identity. Policies add no credential: without a user
      * beside it, the upstream might grant the gateway's own rights. */
     bool hides_caller;

@@ -9,8 +9,15 @@
 
 enum { KEY_MODULE = 'm', SCOPE_SIZE = MODEL_NAME_MAX + 80 };
 
-uint64_t module_rate_take(struct node_segment *node, struct cluster_rates *cluster,
-                          const struct script_rate *rate, uint64_t now_ns)
+/* wait_ns is the result of taking the tokens. */
+static struct script_rate_result result_of(struct node_rate_level level, uint32_t cost,
+                                           uint64_t wait_ns)
+{
+    return (struct script_rate_result){cost > 0 ? wait_ns : level.wait_ns, level.tokens};
+}
+
+struct script_rate_result module_rate_take(struct node_segment *node, struct cluster_rates *cluster,
+                                           const struct script_rate *rate, uint64_t now_ns)
 {
     const struct rate *w = &rate->window;
     char scope[SCOPE_SIZE];
@@ -24,10 +31,15 @@ uint64_t module_rate_take(struct node_segment *node, struct cluster_rates *clust
         .block = rate_block(w, 0),
         .is_of_module = true,
     };
+    struct node_rate *table = node_segment_module_rate(node);
+    const uint32_t cost = rate->cost;
     if (rate->scope == RATE_CLUSTER && cluster != NULL) {
         const struct cluster_rates_bucket bucket = cluster_rates_locate(cluster, &s);
-        return cluster_rates_take(cluster, &bucket, now_ns);
+        const uint64_t wait_ns =
+            cost > 0 ? cluster_rates_take_many(cluster, &bucket, cost, now_ns) : 0;
+        return result_of(node_rate_peek(table, bucket.key, &s.rate, now_ns), cost, wait_ns);
     }
     const uint64_t key = node_segment_owned_key(node, KEY_MODULE, s.ns, s.scope, s.identity);
-    return node_rate_take(node_segment_module_rate(node), key, &s.rate, now_ns);
+    const uint64_t wait_ns = cost > 0 ? node_rate_take_many(table, key, &s.rate, cost, now_ns) : 0;
+    return result_of(node_rate_peek(table, key, &s.rate, now_ns), cost, wait_ns);
 }

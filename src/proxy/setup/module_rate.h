@@ -8,8 +8,8 @@
 struct cluster_rates;
 struct node_segment;
 
-/* Takes a token, like node_rate_take(). cluster is NULL on a standalone node. */
-uint64_t module_rate_take(struct node_segment *node, struct cluster_rates *cluster,
-                          const struct script_rate *rate, uint64_t now_ns);
+/* Takes the tokens of a call. cluster is NULL on a standalone node. */
+struct script_rate_result module_rate_take(struct node_segment *node, struct cluster_rates *cluster,
+                                           const struct script_rate *rate, uint64_t now_ns);
 
 #endif

@@ -332,7 +332,9 @@ static JSValueRef resource(HOST_PARAMETERS)
         fits = resource_json_service(&b, r->x->service, r->x->route->ns);
         break;
     case HOST_MESSAGE_ENDPOINTS:
-        fits = resource_json_endpoints(&b, r->x->endpoint_urls, r->x->endpoint_count);
+        fits = r->x->stream_ops != NULL && r->x->stream_ops->list_endpoints != NULL
+                   ? r->x->stream_ops->list_endpoints(r->x->stream_user, &b)
+                   : buf_add(&b, STR("[]"));
         break;
     default:
         fits = resource_json_namespace(&b, r->x->route->ns);

@@ -10,7 +10,7 @@
 
 enum { WINDOW_SIZE = 256 };
 
-/* rateTake(key, window, isClusterWide): 0, or the seconds until the bucket has a token */
+/* rateTake(key, window, isClusterWide, cost): [0 or the seconds to wait, the tokens left] */
 static JSValueRef take(HOST_PARAMETERS)
 {
     const struct script_vm *vm = vm_entry_vm();
@@ -25,16 +25,26 @@ static JSValueRef take(HOST_PARAMETERS)
         window = STR("...");
     if (rate_limits_parse_window(window, &rate.window, &e) != ERR_OK)
         return jsvalue_throw(ctx, exception, "limit(): rate \"%.*s\": %s", STR_ARG(window), e.msg);
+    const double cost = host_number(ctx, argc, argv, 3);
+    if (!(cost >= 0 && cost <= rate_burst(&rate.window))) {
+        return jsvalue_throw(
+            ctx, exception,
+            "limit(): the cost %.0f exceeds %u, the most that the rate \"%.*s\" allows at once",
+            cost, (unsigned)rate_burst(&rate.window), STR_ARG(window));
+    }
+    rate.cost = (uint32_t)cost;
     char *key = jsvalue_copy(ctx, host_argument(ctx, argc, argv, 0), &rate.key.len);
     rate.key.p = key;
-    uint64_t wait_ns = 0;
-    const bool is_counted = vm->host.take_token(vm->host.user, &rate, &wait_ns);
+    struct script_rate_result result = {0};
+    const bool is_counted = vm->host.take_token(vm->host.user, &rate, &result);
     free(key);
     if (!is_counted)
         return jsvalue_throw(ctx, exception, "limit(): " SCRIPT_STATE_NOT_LOADED);
-    if (wait_ns == 0 && vm->entry->run != NULL)
+    if (result.wait_ns == 0 && rate.cost > 0 && vm->entry->run != NULL)
         vm->entry->run->has_effects = true;
-    return JSValueMakeNumber(ctx, (double)wait_ns / (double)NS_PER_S);
+    const JSValueRef pair[] = {JSValueMakeNumber(ctx, (double)result.wait_ns / (double)NS_PER_S),
+                               JSValueMakeNumber(ctx, result.remaining)};
+    return JSObjectMakeArray(ctx, 2, pair, exception);
 }
 
 const struct host_function host_rate_functions[] = {{"rateTake", take}, {NULL, NULL}};

@@ -44,13 +44,3 @@ bool resource_json_namespace(struct buf *b, const char *name)
     json_decref(object);
     return fits;
 }
-
-bool resource_json_endpoints(struct buf *b, const struct str *urls, size_t count)
-{
-    json_t *array = json_array();
-    for (size_t i = 0; i < count; i++)
-        json_push(array, json_text_string(urls[i]));
-    const bool fits = json_text_write(b, array);
-    json_decref(array);
-    return fits;
-}

@@ -16,8 +16,4 @@ bool resource_json_service(struct buf *b, const struct model_service *s, const c
     __attribute__((warn_unused_result));
 bool resource_json_namespace(struct buf *b, const char *name) __attribute__((warn_unused_result));
 
-/* Appends the URLs as an array of strings. Returns false if b is full. */
-bool resource_json_endpoints(struct buf *b, const struct str *urls, size_t count)
-    __attribute__((warn_unused_result));
-
 #endif

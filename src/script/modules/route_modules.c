@@ -525,7 +525,8 @@ static void init_modules(struct route_modules *p, const struct model_route *rout
         u->role = role_of(route, modules[i]);
         if (is_of_namespace(route, modules[i]))
             p->namespace_end = i + 1;
-        p->may_fetch_route |= mentions(modules[i], STR("fetchRoute"));
+        p->may_fetch_route |=
+            mentions(modules[i], STR("fetchRoute")) || mentions(modules[i], STR("fetchService"));
         p->may_read_json |= mentions(modules[i], STR("readJson"));
         p->may_edit_response = p->may_edit_response || names_editor(modules[i]);
         p->may_retry |= mentions(modules[i], STR("retry"));

@@ -53,7 +53,7 @@ struct route_modules {
     bool reads_request;
     bool reads_response;
     bool needs_whole_response;
-    bool may_fetch_route;    /* the code of a module mentions ctx.fetchRoute() */
+    bool may_fetch_route;    /* a module mentions ctx.fetchRoute() or ctx.fetchService() */
     bool has_wasm;           /* a module has WebAssembly files */
     bool may_retry;          /* the same for ctx.retry() */
     bool may_read_json;      /* the same for readJson() */

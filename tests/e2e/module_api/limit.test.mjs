@@ -23,7 +23,9 @@ const passes = async (gateway, namespace, ...args) => (await call(gateway, names
 test('a count belongs to a namespace, key and window, and a flood of keys evicts only its own', () => withGateway({ workers: 2, limits: { node_rate_buckets: 1024 } }, async (gateway) => {
     for (const namespace of ['a', 'b']) await serve(gateway, namespace);
     const results = (await Promise.all(Array.from({ length: 20 }, () => call(gateway, 'a', [['k', '3/3h']])))).flat();
-    assert.deepEqual(results.filter((r) => r.success), Array(3).fill({ success: true, retryAfter: 0 }));
+    assert.deepEqual(results.filter((r) => r.success).map((r) => r.retryAfter), [0, 0, 0]);
+    const costs = await call(gateway, 'a', [0, 3, 3, 0, 2, 0].map((cost) => ['costly', '5/5h', { cost }]));
+    assert.deepEqual(costs.map((r) => [r.success, r.remaining, Math.round(r.retryAfter / 3600)]), [[true, 5, 0], [true, 2, 0], [false, 2, 1], [true, 2, 0], [true, 0, 0], [false, 0, 1]]);
     assert.ok(results.every((r) => r.success || (r.retryAfter > 3000 && r.retryAfter <= 3600)));
     assert.equal(await passes(gateway, 'a', 'k', '3/180m'), false);
     for (const args of [['b', 'k', '3/3h'], ['a', 'K', '3/3h'], ['a', 'k', '1/1h'], ['b', 'k', '1/1h']]) assert.equal(await passes(gateway, ...args), true, String(args));
@@ -38,7 +40,9 @@ test('a count belongs to a namespace, key and window, and a flood of keys evicts
         [[null, '1/1m'], /string as its key, not null/],
         [['k', 100], /takes a rate such as/],
         [['k', '100/min'], /rate "100\/min": must be REQUESTS\/PERIOD/],
-        [['k', '1/1m', { cluster: true }], /only option of limit\(\) is scope/],
+        [['k', '1/1m', { cluster: true }], /options of limit\(\) are cost and scope/],
+        [['k', '1/1m', { cost: 0.5 }], /must be a whole number/],
+        [['k', '1/1m', { cost: 2 }], /cost 2 exceeds 1/],
     ])
         assert.match((await call(gateway, 'a', [args]))[0], expected);
 }));
@@ -53,6 +57,9 @@ test('nodes share a count with the scope cluster', () => withServers(async (serv
     assert.ok((await call(a, 'shop', [['k', '1/1d'], ...calls])).every((r) => r.success));
     await until('b has the counts of a', async () => (await passes(b, 'shop', ...calls.pop())) === false, TIMEOUT_MS, 100);
     assert.equal(await passes(b, 'shop', 'k', '1/1d'), true);
+    // The cost is larger than a node's block.
+    assert.equal((await call(a, 'shop', [['costly', '100/100d', { scope: 'cluster', cost: 60 }]]))[0].remaining, 40);
+    await until('b has that cost', async () => (await call(b, 'shop', [['costly', '100/100d', { scope: 'cluster', cost: 0 }]]))[0].remaining === 40, TIMEOUT_MS, 100);
 }));
 
 test('in dgate test, counts follow the fake clock, and storage.clear() resets them', async (t) => {

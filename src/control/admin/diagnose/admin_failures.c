@@ -10,6 +10,7 @@
 #include "control/module_logs/journal_filter.h"
 #include "core/base/now.h"
 #include "core/base/time_units.h"
+#include "core/base/utf8.h"
 #include "core/codec/http/status_filter.h"
 #include "core/codec/json/json_access.h"
 #include "core/shm/node_segment.h"
@@ -40,10 +41,16 @@ json_t *admin_failures_encode(const struct node_failures_entry *e, struct str ns
                           (double)e->duration_us / US_PER_MS);
     set_text(o, "namespace", ns);
     set_text(o, "route", route);
+    set_text(o, "caller", e->caller);
 #define X(member, max, is_identifying) set_text(o, #member, e->member);
     NODE_FAILURES_STRINGS(X)
 #undef X
     return o;
+}
+
+static bool is_of_caller(struct str filter, struct str caller)
+{
+    return filter.len == 0 || str_eq(utf8_cut(filter, NODE_FAILURES_CALLER_MAX), caller);
 }
 
 /* --- the called side --- */
@@ -61,6 +68,7 @@ struct search {
     struct str route;
     struct str status;
     struct str request;
+    struct str caller;
     int64_t since_ms;
     VEC_OF(struct candidate);
 };
@@ -70,7 +78,8 @@ static bool read_match(const struct search *s, const struct candidate *c, char *
 {
     return node_failures_read(node_segment_failures(s->node), c->key, c->index, text, e) &&
            e->time_ms >= s->since_ms && status_filter_matches(s->status, e->status) &&
-           (s->request.len == 0 || str_eq(s->request, e->request));
+           (s->request.len == 0 || str_eq(s->request, e->request)) &&
+           is_of_caller(s->caller, e->caller);
 }
 
 static void add_candidates(struct search *s, struct str ns, struct str route)
@@ -126,6 +135,7 @@ json_t *admin_failures_find(const struct admin_node_env *env, const json_t *args
                        .route = json_text_member(args, "route"),
                        .status = json_text_member(args, "status"),
                        .request = json_text_member(args, "request"),
+                       .caller = json_text_member(args, "caller"),
                        .since_ms = json_get_int(args, "since")};
     if (store_read_begin(env->store, &read, e) != ERR_OK)
         return NULL;
@@ -157,6 +167,12 @@ static void reply(struct admin_request *rq, const struct admin_node_call_result 
     if (!admin_request_page(rq, &page))
         return;
     json_t *items = node_gather_items(rq, others);
+    /* UNTIL 0.4: a node of the last release ignores that filter. */
+    const struct str caller = admin_request_param(rq, ADMIN_REQUEST_CALLER);
+    for (size_t i = json_array_size(items); i-- > 0;) {
+        if (!is_of_caller(caller, json_text_member(json_array_get(items, i), "caller")))
+            (void)json_array_remove(items, i);
+    }
     node_gather_sort(items, newest_first);
     while (json_array_size(items) > page.limit)
         (void)json_array_remove(items, json_array_size(items) - 1);
@@ -196,13 +212,14 @@ void admin_failures_list(struct admin_request *rq)
                                             ADMIN_REQUEST_BIT(UNMATCHED) |
                                             ADMIN_REQUEST_BIT(STATUS) | ADMIN_REQUEST_BIT(REQUEST) |
                                             ADMIN_REQUEST_BIT(SINCE) | ADMIN_REQUEST_BIT(LIMIT) |
-                                            ADMIN_REQUEST_BIT(NODES)) ||
+                                            ADMIN_REQUEST_BIT(CALLER) | ADMIN_REQUEST_BIT(NODES)) ||
         !admin_request_page(rq, &page) || !read_filter(rq, &times, &is_unmatched))
         return;
     json_t *args = node_gather_args(rq);
     set_text(args, "route", admin_request_param(rq, ADMIN_REQUEST_ROUTE));
     set_text(args, "status", admin_request_param(rq, ADMIN_REQUEST_STATUS));
     set_text(args, "request", admin_request_param(rq, ADMIN_REQUEST_REQUEST));
+    set_text(args, "caller", admin_request_param(rq, ADMIN_REQUEST_CALLER));
     (void)json_object_update_new(args, json_pack("{s:b, s:I, s:I}", "unmatched", (int)is_unmatched,
                                                  "since", (json_int_t)times.since_ms, "limit",
                                                  (json_int_t)page.limit));

@@ -36,12 +36,12 @@ static uint32_t read_number(const struct reader *r, const char *name, uint32_t f
     return fallback;
 }
 
-static void read_names(const struct reader *r, const char *name, bool are_headers,
-                       char out[NODE_TRACES_LIST_SIZE])
+static void read_names(const struct reader *r, const char *name, bool are_headers, char *out,
+                       size_t size)
 {
     const json_t *list = json_object_get(r->body, name);
     struct buf text;
-    buf_init(&text, NODE_TRACES_LIST_SIZE - 1);
+    buf_init(&text, size - 1);
     bool ok = list == NULL || json_is_array(list);
     for (size_t i = 0; ok && i < json_array_size(list); i++) {
         const struct str item = json_text_str(json_array_get(list, i));
@@ -54,17 +54,17 @@ static void read_names(const struct reader *r, const char *name, bool are_header
              (i == 0 || buf_add(&text, STR(","))) && buf_add(&text, item);
     }
     if (!ok) {
-        model_problems_add(r->problems, name, "expected a list of names, of up to %d bytes in all",
-                           NODE_TRACES_LIST_SIZE - 1);
+        model_problems_add(r->problems, name, "expected a list of names, of up to %zu bytes in all",
+                           size - 1);
     }
-    (void)snprintf(out, NODE_TRACES_LIST_SIZE, "%s", buf_cstr(&text));
+    (void)snprintf(out, size, "%s", buf_cstr(&text));
     buf_finish(&text);
 }
 
 static void reject_unknown(const struct reader *r)
 {
     static const char known[] =
-        "namespace, route, unmatched, status, method, path, count, seconds, "
+        "namespace, route, unmatched, status, method, path, caller, count, seconds, "
         "showHeaders, showQuery";
     json_each_member (name, value, r->body) {
         struct str rest = str_of(known);
@@ -107,10 +107,11 @@ void trace_input_read(json_t *body, struct node_traces_session *ret,
     read_text(&r, "status", ret->status, sizeof(ret->status));
     read_text(&r, "method", ret->method, sizeof(ret->method));
     read_text(&r, "path", ret->path, sizeof(ret->path));
+    read_text(&r, "caller", ret->caller, MODEL_NAME_MAX + 1);
     ret->count = read_number(&r, "count", COUNT_DEFAULT, NODE_TRACES_COUNT_MAX);
     ret->seconds = read_number(&r, "seconds", SECONDS_DEFAULT, SECONDS_MAX);
-    read_names(&r, "showHeaders", true, ret->show_headers);
-    read_names(&r, "showQuery", false, ret->show_query);
+    read_names(&r, "showHeaders", true, ret->show_headers, sizeof(ret->show_headers));
+    read_names(&r, "showQuery", false, ret->show_query, sizeof(ret->show_query));
     check(ret, problems);
 }
 
@@ -131,10 +132,11 @@ static json_t *names_or_null(const char *text)
 
 json_t *trace_input_write(const struct node_traces_session *s)
 {
-    return json_pack("{s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:i, s:i, s:o*, s:o*}", "namespace",
-                     text_or_null(s->ns), "route", text_or_null(s->route), "unmatched",
+    return json_pack("{s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:i, s:i, s:o*, s:o*}",
+                     "namespace", text_or_null(s->ns), "route", text_or_null(s->route), "unmatched",
                      s->only_unmatched != 0 ? json_true() : NULL, "status", text_or_null(s->status),
-                     "method", text_or_null(s->method), "path", text_or_null(s->path), "count",
-                     (int)s->count, "seconds", (int)s->seconds, "showHeaders",
-                     names_or_null(s->show_headers), "showQuery", names_or_null(s->show_query));
+                     "method", text_or_null(s->method), "path", text_or_null(s->path), "caller",
+                     text_or_null(s->caller), "count", (int)s->count, "seconds", (int)s->seconds,
+                     "showHeaders", names_or_null(s->show_headers), "showQuery",
+                     names_or_null(s->show_query));
 }

@@ -10,13 +10,14 @@
 #include "programs/cli/ops/report_text.h"
 #include "programs/cli/term/diag.h"
 
-enum { STATUS, REQUEST, SINCE, LIMIT, NODES, UNMATCHED };
+enum { STATUS, REQUEST, CALLER, SINCE, LIMIT, NODES, UNMATCHED };
 
 enum { INDENT = 4 };
 
 static const struct usage_option OPTIONS[] = {
     [STATUS] = {"--status", NULL, "LIST", "only these statuses or classes, such as 5xx or 401,429"},
     [REQUEST] = {"--request", NULL, "ID", "only this request (the response's X-Request-Id)"},
+    [CALLER] = {"--caller", NULL, "NAME", "only requests of this authenticated caller"},
     [SINCE] = {"--since", NULL, "TIME", "only failures newer than a duration (10m) or time"},
     [LIMIT] = {"--limit", NULL, "NUMBER", "number of recent failures to show (default: 20)"},
     [NODES] = {"--nodes", NULL, "WHICH", "in a cluster: all (default), or local for one node"},
@@ -43,16 +44,18 @@ static void print_failure(const json_t *f)
     const long long number = json_get_int(f, "status");
     const long long count = json_get_int(f, "count");
     const char *method = json_get_text(f, "method");
+    const char *caller = json_get_text(f, "caller");
     const bool has_route = json_object_get(f, "route") != NULL;
     if (number != 0)
         (void)snprintf(status, sizeof(status), "%lld ", number);
     if (count > 1)
         (void)snprintf(repeats, sizeof(repeats), "  (%lld times)", count);
-    report_text_print(TERMINAL_BOLD, INDENT, "%s  %s  %s%s  %s%s%s%s%s",
+    report_text_print(TERMINAL_BOLD, INDENT, "%s  %s  %s%s  %s%s%s%s%s%s%s",
                       report_text_origin(f, origin),
                       has_route ? report_text_name(f, "route", route) : "(no route)", status,
                       json_get_text(f, "code"), method, method[0] != '\0' ? " " : "",
-                      has_route ? "" : json_get_text(f, "host"), json_get_text(f, "path"), repeats);
+                      has_route ? "" : json_get_text(f, "host"), json_get_text(f, "path"),
+                      caller[0] != '\0' ? "  by " : "", caller, repeats);
     report_text_print(TERMINAL_PLAIN, INDENT, "%*s%s", INDENT, "", json_get_text(f, "reason"));
     report_text_print_source(f, INDENT);
 }
@@ -84,6 +87,7 @@ static enum exit_status show(struct command_call *call)
         {"route", route},
         {"status", values[STATUS]},
         {"request", values[REQUEST]},
+        {"caller", values[CALLER]},
         {"since", values[SINCE]},
         {"limit", values[LIMIT] != NULL ? values[LIMIT] : "20"},
         {"nodes", values[NODES]},

@@ -15,7 +15,19 @@
 #include "programs/cli/term/interrupt.h"
 
 /* The first FILTERS options are sent as members of the same name. */
-enum { STATUS, METHOD, PATH, FILTERS, COUNT = FILTERS, SECONDS, UNMATCHED, HEADERS, HEADER, QUERY };
+enum {
+    STATUS,
+    METHOD,
+    PATH,
+    CALLER,
+    FILTERS,
+    COUNT = FILTERS,
+    SECONDS,
+    UNMATCHED,
+    HEADERS,
+    HEADER,
+    QUERY
+};
 
 enum { COUNT_MAX = 20, SECONDS_MAX = 600, POLL_MS = 200, CLUSTER_POLL_MS = 1000 };
 
@@ -23,6 +35,7 @@ static const struct usage_option OPTIONS[] = {
     [STATUS] = {"--status", NULL, "LIST", "only these statuses or classes, such as 5xx or 401,429"},
     [METHOD] = {"--method", NULL, "METHOD", "only requests with this method"},
     [PATH] = {"--path", NULL, "PREFIX", "only paths that start with this text"},
+    [CALLER] = {"--caller", NULL, "NAME", "only requests of this authenticated caller"},
     [COUNT] = {"--count", NULL, "NUMBER", "end after this many requests (default: 5, at most 20)"},
     [SECONDS] = {"--seconds", NULL, "NUMBER", "end after this time (default: 60, at most 600)"},
     [UNMATCHED] = {"--unmatched", NULL, NULL, "only requests that match no route"},

@@ -25,6 +25,7 @@ static void print_title(const json_t *trace)
 {
     char origin[REPORT_TEXT_PART_SIZE];
     const json_t *query = json_object_get(trace, "query");
+    const char *caller = json_get_text(trace, "caller");
     const bool has_response = json_get_int(trace, "status") != 0;
     struct buf b;
     buf_init(&b, TEXT_MAX);
@@ -37,8 +38,9 @@ static void print_title(const json_t *trace)
     (void)!(buf_addf(&b, " ->%s", has_response ? "" : " no response") && add_status(&b, trace));
     report_text_print(TERMINAL_BOLD, INDENT, "%s %s in %.2f ms", report_text_origin(trace, origin),
                       buf_cstr(&b), json_get_number(trace, "durationMs"));
-    report_text_print(TERMINAL_DIM, INDENT, "  request %s from %s", json_get_text(trace, "request"),
-                      json_get_text(trace, "client"));
+    report_text_print(TERMINAL_DIM, INDENT, "  request %s from %s%s%s",
+                      json_get_text(trace, "request"), json_get_text(trace, "client"),
+                      caller[0] != '\0' ? " by " : "", caller);
     buf_finish(&b);
 }
 

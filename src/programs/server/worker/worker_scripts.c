@@ -196,13 +196,14 @@ static bool script_cache_delete(void *user, struct str ns, struct str key)
     return module_cache_delete(&w->cache, ns, key);
 }
 
-static bool script_take_token(void *user, const struct script_rate *rate, uint64_t *wait_ns)
+static bool script_take_token(void *user, const struct script_rate *rate,
+                              struct script_rate_result *ret)
 {
     struct worker *w = user;
     if (rate->scope == RATE_CLUSTER && w->launch->state_store != NULL &&
         !replica_has_state(w->replica, rate->ns))
         return false;
-    *wait_ns = module_rate_take(w->node, w->rates, rate, now_mono_ns());
+    *ret = module_rate_take(w->node, w->rates, rate, now_mono_ns());
     return true;
 }
 

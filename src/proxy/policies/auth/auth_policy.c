@@ -162,8 +162,7 @@ static enum proxy_action set_headers(struct proxy_request *r, const void *config
         return PROXY_NEXT;
     bool fits = true;
     if (r->service_model == NULL || !r->service_model->hide_dgate_headers)
-        fits = add(r, STR("X-DGate-Caller"), c->name) &&
-               add(r, STR("X-DGate-Caller-Groups"), policy_caller_groups(c, memory));
+        fits = policy_caller_set_headers(c, &r->headers, memory);
     for (size_t i = 0; i < a->field_count; i++)
         fits =
             fits && add(r, a->fields[i].name, policy_caller_claim(c, a->fields[i].claim, memory));

@@ -161,7 +161,7 @@ static bool put_url(const struct proxy_request *r, struct cache_key *key)
 bool cache_key_is_auth_verified(const struct proxy_request *r)
 {
     return http_head_find(&r->down->request->headers, HTTP_HEADER_AUTHORIZATION) == NULL ||
-           (r->caller != NULL && r->policy->verifies_authorization);
+           (r->caller != NULL && !r->caller->is_of_guard && r->policy->verifies_authorization);
 }
 
 /* A policy_key_fn. */
@@ -202,6 +202,16 @@ static bool put_credentials(const struct proxy_request *r, const struct cache_ru
     return fits;
 }
 
+/* A guard may give one ID different rights in each request. */
+static bool put_attributes(const struct proxy_request *r, struct cache_key *key)
+{
+    if (!r->caller->is_of_guard)
+        return proxy_policy_caller_key(proxy_request_origin(r), put_part, key);
+    return put(key, r->caller->name) &&
+           put(key, policy_caller_groups(r->caller, &r->down->arena)) &&
+           put(key, r->caller->claims);
+}
+
 /* Authenticated and anonymous requests never share responses, even without perCaller. */
 static bool put_caller(const struct proxy_request *r, struct cache_key *key)
 {
@@ -212,8 +222,8 @@ static bool put_caller(const struct proxy_request *r, struct cache_key *key)
     if (!rules->per_caller)
         return true;
     return put(key, caller != NULL ? caller->id : (struct str){0}) &&
-           (caller == NULL || proxy_policy_caller_key(proxy_request_origin(r), put_part, key)) &&
-           put(key, proxy_mtls_certificate(r)) && put_credentials(r, rules, key);
+           (caller == NULL || put_attributes(r, key)) && put(key, proxy_mtls_certificate(r)) &&
+           put_credentials(r, rules, key);
 }
 
 /* An upstream may choose a page or build its links by X-Original-URL or X-Forwarded-Prefix. Many
@@ -251,6 +261,10 @@ static bool has_header(const struct http_headers *fields, const struct http_head
 static bool is_set(const struct proxy_request *r, const struct http_headers *before,
                    const struct http_header *f)
 {
+    if (r->caller != NULL && r->caller->is_of_guard && policy_caller_is_header(f->name) &&
+        !r->service_model->hide_dgate_headers && !proxy_headers_hide_client(r) &&
+        !proxy_policy_owns(r, POLICY_REQUEST_HEADERS, f->name))
+        return false; /* like those of auth, they are no change */
     return count_header(&r->headers, f) > count_header(before, f) ||
            (proxy_policy_owns(r, POLICY_REQUEST_HEADERS, f->name) &&
             has_header(&r->down->request->headers, f));

@@ -30,7 +30,9 @@ static void *create(const json_t *section, const struct policy_scope *scope)
 static enum proxy_action select_service(struct proxy_request *r, const void *config)
 {
     const struct split_config *s = config;
-    const struct policy_caller *caller = r->caller;
+    /* The split of a fallback route follows the guards, but must choose like any other. */
+    const struct policy_caller *caller =
+        r->caller != NULL && !r->caller->is_of_guard ? r->caller : NULL;
     if (r->service == NULL ||
         !traffic_selector_matches(&s->selector, r->down->request,
                                   caller != NULL ? caller->id : client_ip_address(r)))

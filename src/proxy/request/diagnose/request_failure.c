@@ -13,6 +13,7 @@
 #include "core/shm/node_segment.h"
 #include "proxy/catalog/catalog_listeners.h"
 #include "proxy/catalog/catalog_route.h"
+#include "proxy/policy_api/policy_caller.h"
 #include "proxy/request/client_ip.h"
 #include "proxy/request/modules/call/module_call.h"
 #include "proxy/request/proxy_error.h"
@@ -289,6 +290,7 @@ bool request_failure_describe(const struct proxy_request *r, struct request_fail
         .path = path_of(r),
         .request = r->id,
         .client = client_ip_address(r),
+        .caller = r->caller != NULL ? r->caller->name : (struct str){0},
         .upstream = str_slice(url, 0, str_index(url, '?', 0)),
     };
     if (r->failure.status != 0)

@@ -22,7 +22,7 @@ static bool is_in_scope(const struct proxy_request *r, const struct node_traces_
            (s->route[0] == '\0' || strcmp(s->route, route->name) == 0);
 }
 
-/* Returns true if the slot has a running session that wants the request, whatever its status. */
+/* Returns true if the slot has a running session that wants the request, whatever its outcome. */
 static bool is_wanted_by(const struct proxy_request *r, uint32_t slot,
                          struct node_traces_session *s)
 {
@@ -77,6 +77,7 @@ static void deliver(struct proxy_request *r, const struct node_failures_entry *o
     for (uint32_t slot = 0; slot < NODE_TRACES_SESSIONS; slot++) {
         buf_clear(&text);
         if (is_wanted_by(r, slot, &s) && status_filter_matches(str_of(s.status), outcome->status) &&
+            (s.caller[0] == '\0' || str_eq(outcome->caller, str_of(s.caller))) &&
             trace_json_write(r, outcome, &s, &text))
             node_traces_add(node_segment_traces(r->proxy->options.node), slot, &s, buf_str(&text));
     }

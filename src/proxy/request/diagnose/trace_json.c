@@ -180,6 +180,7 @@ static void set_request(const struct writer *w, json_t *o, const struct node_fai
     set_text(w, o, "host", e->host);
     set_text(w, o, "path", e->path);
     set_text(w, o, "client", e->client);
+    set_text(w, o, "caller", e->caller);
     json_put_int(o, "status", e->status);
     if (e->code.len == 0)
         return;

@@ -49,6 +49,7 @@ static const struct {
     [PROXY_REQUEST_HANDLED] = {MODULE, false, "requestHandler"},
     [PROXY_FETCH_UPSTREAM] = {MODULE, true, "fetchUpstream"},
     [PROXY_UPSTREAM_FETCHED] = {MODULE, false, "fetchUpstream"},
+    [PROXY_MODULE_CHOICES] = {GATEWAY, false, "apply the choices of modules"},
     [PROXY_REWRITE] = {POLICY, false, "rewrite"},
     [PROXY_REQUEST_HEADERS] = {POLICY, false, "requestHeaders"},
     [PROXY_BEFORE_UPSTREAM] = {POLICY, false, "beforeUpstream"},

@@ -129,18 +129,25 @@ struct cluster_rates_bucket cluster_rates_locate(const struct cluster_rates *s,
 uint64_t cluster_rates_take(struct cluster_rates *s, const struct cluster_rates_bucket *b,
                             uint64_t now_ns)
 {
+    return cluster_rates_take_many(s, b, 1, now_ns);
+}
+
+uint64_t cluster_rates_take_many(struct cluster_rates *s, const struct cluster_rates_bucket *b,
+                                 uint32_t cost, uint64_t now_ns)
+{
     struct node_rate *rates = table_of(s->in.node, b->is_of_module);
-    const uint64_t wait_ns = node_rate_take(rates, b->key, &b->rate, now_ns);
+    const uint32_t of_block = cost < b->block.burst ? cost : b->block.burst;
+    const uint64_t wait_ns = node_rate_take_many(rates, b->key, &b->rate, cost, now_ns);
     if (wait_ns > 0)
         return wait_ns;
-    if (node_rate_take(rates, b->block_key, &b->block, now_ns) > 0) {
-        node_rate_refund(rates, b->key, &b->rate);
+    if (node_rate_take_many(rates, b->block_key, &b->block, of_block, now_ns) > 0) {
+        node_rate_refund(rates, b->key, &(struct node_rate_limit){b->rate.period_ns * cost, 1});
         return (uint64_t)REPORT_INTERVAL_MS * NS_PER_MS;
     }
     struct spent *entry = spent_of(s, b);
     if (entry != NULL) {
-        entry->cost_ns += b->rate.period_ns;
-        entry->block_ns += b->block.period_ns;
+        entry->cost_ns += b->rate.period_ns * cost;
+        entry->block_ns += b->block.period_ns * of_block;
         entry->most_ns = b->rate.period_ns * b->rate.burst + b->block.period_ns * b->block.burst;
     }
     return 0;

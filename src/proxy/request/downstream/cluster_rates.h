@@ -51,6 +51,10 @@ struct cluster_rates_bucket cluster_rates_locate(const struct cluster_rates *s,
 uint64_t cluster_rates_take(struct cluster_rates *s, const struct cluster_rates_bucket *b,
                             uint64_t now_ns);
 
+/* The same for cost tokens. A cost above the block needs the whole block. */
+uint64_t cluster_rates_take_many(struct cluster_rates *s, const struct cluster_rates_bucket *b,
+                                 uint32_t cost, uint64_t now_ns);
+
 /* Returns a token that was taken. If it was already reported, the other nodes keep counting it. */
 void cluster_rates_refund(struct cluster_rates *s, const struct cluster_rates_bucket *b);
 

@@ -246,12 +246,6 @@ enum proxy_action proxy_balancer_first(struct proxy_request *r)
         (struct str){0});
 }
 
-void proxy_balancer_show_endpoints(const struct catalog_service *s, struct script_exchange *x)
-{
-    x->endpoint_urls = s != NULL ? s->endpoints->urls : NULL;
-    x->endpoint_count = s != NULL && !s->is_pending ? s->endpoints->preferred : 0;
-}
-
 /* Takes over the reference to next, a copy of the request's service. Accepts NULL. */
 static void switch_to(struct proxy_request *r, struct catalog_service *next)
 {
@@ -259,8 +253,6 @@ static void switch_to(struct proxy_request *r, struct catalog_service *next)
         return;
     catalog_service_unref(r->service);
     r->service = next;
-    if (r->script != NULL)
-        proxy_balancer_show_endpoints(r->service, r->script);
 }
 
 bool proxy_balancer_refresh(struct proxy_request *r)

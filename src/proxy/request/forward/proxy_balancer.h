@@ -14,9 +14,6 @@ enum proxy_action proxy_balancer_step(struct proxy_request *r);
  * false while discovery or DNS has no answer yet. Call it only before proxy_balancer_first(). */
 bool proxy_balancer_refresh(struct proxy_request *r);
 
-/* Points modules at the endpoints of s, which may be NULL. They hold no reference. */
-void proxy_balancer_show_endpoints(const struct catalog_service *s, struct script_exchange *x);
-
 /* Picks the endpoint for the first attempt. If none is healthy, it picks among all endpoints, or
  * fails if the service has failFast, or a module has set it for the request. */
 enum proxy_action proxy_balancer_first(struct proxy_request *r);

@@ -224,8 +224,7 @@ static bool is_dgate(const struct http_header *f)
     return false;
 }
 
-/* Removes the gateway's own X-DGate-* headers, so that a module cannot forge them. */
-static void remove_dgate(struct http_headers *list)
+void proxy_headers_remove_own(struct http_headers *list)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < list->n; i++)
@@ -328,7 +327,7 @@ static struct str service_name(const struct proxy_request *r)
 static bool clean_after_modules(struct proxy_request *r)
 {
     if (r->script->headers_written && !r->script->hides_client)
-        remove_dgate(&r->headers);
+        proxy_headers_remove_own(&r->headers);
     proxy_identity_drop_for_upstream(r, r->script->first_headers, &r->headers);
     if (r->upload.trailers != NULL)
         r->upload.trailers = proxy_headers_trailers(r, r->upload.trailers);

@@ -14,6 +14,9 @@ enum proxy_action proxy_headers_prepare(struct proxy_request *r);
 const struct http_headers *proxy_headers_trailers(struct proxy_request *r,
                                                   const struct http_headers *received);
 
+/* Removes the gateway's own X-DGate-* headers, so that a module cannot forge them. */
+void proxy_headers_remove_own(struct http_headers *list);
+
 /* Adds Via, CDN-Loop and X-DGate-* to r->headers, once per request. Returns false at the arena's
  * limit. */
 bool proxy_headers_complete(struct proxy_request *r) __attribute__((warn_unused_result));

@@ -9,6 +9,7 @@
 #include "proxy/catalog/catalog_route.h"
 #include "proxy/catalog/catalog_service.h"
 #include "proxy/policy_api/policy.h"
+#include "proxy/policy_api/policy_caller.h"
 #include "proxy/request/client_ip.h"
 #include "proxy/request/diagnose/request_outcome.h"
 #include "proxy/request/downstream/proxy_limits.h"
@@ -46,6 +47,8 @@ static void release(struct proxy_request *r)
     proxy_trace_end(r);
     if (r->policy != NULL)
         proxy_policy_finish(r);
+    policy_caller_unref(r->caller);
+    r->caller = NULL;
     body_budget_release(&r->upload.claim);
     buf_finish(&r->upload.buffer);
     buf_finish(&r->grpc.decoded);

@@ -12,6 +12,7 @@ struct module_continuation;
 struct module_events;
 struct module_restart;
 struct module_retry;
+struct module_target;
 struct module_websocket;
 
 /* The state of a request whose program has middleware. It lives in the request's arena. */
@@ -68,6 +69,9 @@ struct proxy_modules {
     struct module_websocket *websocket;        /* NULL: they use none of the request's */
     struct module_restart *event_stream;       /* NULL: the response carries none */
     struct module_next *next;                  /* NULL: the program has no middleware */
+    /* By layer: the target before its first next(). NULL: no such call has chosen one. */
+    struct module_target *first_targets;
+    struct str chosen_url;   /* by next(); empty: none */
     struct str client_range; /* its Range, until the request starts over without */
     struct script_outcome outcome;
     enum script_shortage shortage; /* of that call */

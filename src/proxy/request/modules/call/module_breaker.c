@@ -19,7 +19,7 @@ enum { TEXT_MAX = 640 };
 
 struct str module_breaker_client(struct proxy_request *r)
 {
-    if (r->caller != NULL)
+    if (r->caller != NULL && !r->caller->is_of_guard) /* the breaker precedes the guards */
         return r->caller->id;
     char space[IP_ADDRESS_TEXT_SIZE];
     const struct str address = client_ip_address(r);

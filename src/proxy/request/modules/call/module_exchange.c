@@ -1,6 +1,5 @@
 #include "proxy/request/modules/call/module_exchange.h"
 
-#include "proxy/request/forward/proxy_balancer.h"
 #include "proxy/request/modules/base/module_state.h"
 #include "proxy/request/modules/call/module_websocket.h"
 
@@ -8,7 +7,6 @@ void module_exchange_show_service(struct proxy_request *r)
 {
     struct script_exchange *x = &r->modules->x;
     x->service = r->service_model;
-    proxy_balancer_show_endpoints(r->service, x);
 }
 
 void module_exchange_reset(struct proxy_request *r)
@@ -42,5 +40,7 @@ void module_exchange_reset(struct proxy_request *r)
     x->rejection = NULL;
     x->response_headers.n = 0;
     x->private_headers.n = 0;
+    r->modules->chosen_url = (struct str){0};
+    r->modules->first_targets = NULL;
     module_exchange_show_service(r);
 }

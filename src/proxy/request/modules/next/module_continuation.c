@@ -10,6 +10,8 @@
 #include "proxy/request/modules/base/module_state.h"
 #include "proxy/request/modules/body/module_buffer.h"
 #include "proxy/request/modules/call/module_call.h"
+#include "proxy/request/modules/next/module_service.h"
+#include "proxy/request/modules/next/module_target.h"
 #include "proxy/request/observe/proxy_series.h"
 #include "proxy/request/proxy_backend.h"
 #include "proxy/request/proxy_error.h"
@@ -25,8 +27,8 @@ struct module_continuation {
     struct policy_caller *caller;
     struct script_quotas *quotas;
 
-    struct str service; /* NUL-terminated; empty: none */
-    struct str path;    /* that matched the route */
+    struct module_target target;
+    struct str path; /* that matched the route */
     struct str method;
     struct str raw_path;
     struct str removed_authorization;
@@ -38,7 +40,7 @@ struct module_continuation {
     struct http_headers first_headers;
     struct proxy_held held;               /* status 0: none */
     const struct script_segment *segment; /* of program; NULL: no module is left */
-    uint8_t backend;
+    bool has_chosen_service;              /* by its own call of next() */
     bool fails_fast;
     bool hides_client;
     bool client_cert_verified;
@@ -91,7 +93,8 @@ static bool copy_held(struct arena *a, const struct proxy_held *from, struct pro
 }
 
 struct module_continuation *module_continuation_save(const struct proxy_request *r, struct arena *a,
-                                                     const struct script_continuation *at)
+                                                     const struct script_continuation *at,
+                                                     const struct script_target *target)
 {
     const struct script_exchange *x = r->script;
     const bool is_next = !at->is_detached;
@@ -110,12 +113,8 @@ struct module_continuation *module_continuation_save(const struct proxy_request 
     if (catalog_identity_exposed(r->route) != NULL &&
         !copy_headers(a, x->first_headers, &c->first_headers))
         return NULL;
-    if (r->held != NULL ? !copy_held(a, r->held, &c->held)
-                        : !arena_copy(a,
-                                      r->fallback != NULL && !r->modules->has_chosen_service
-                                          ? STR("")
-                                          : proxy_backend_name(r),
-                                      &c->service))
+    if ((r->held != NULL && !copy_held(a, r->held, &c->held)) ||
+        !module_target_save(r, at, target, a, &c->target))
         return NULL;
     c->at = *at;
     c->segment = has_next ? r->segment + at->layer + 1 : NULL;
@@ -131,7 +130,7 @@ struct module_continuation *module_continuation_save(const struct proxy_request 
     c->caller = r->caller != NULL ? policy_caller_ref(r->caller) : NULL;
     c->quotas = script_quotas_ref(x->quotas);
     c->default_timeout_ms = x->default_timeout_ms;
-    c->backend = r->backend;
+    c->has_chosen_service = target->service.len > 0 && r->held == NULL;
     c->client_cert_verified = r->client_cert_verified;
     c->at.hides_caller = r->hides_caller;
     return c;
@@ -246,12 +245,12 @@ static bool adopt(struct proxy_request *r, const struct module_continuation *c)
 static enum proxy_action bind_service(struct proxy_request *r, const struct module_continuation *c)
 {
     const struct catalog_pick pick =
-        catalog_backends_resolve(r->proxy->catalog, c->route->model->ns, c->service.p);
+        catalog_backends_resolve(r->proxy->catalog, c->route->model->ns, c->target.service.p);
     if (pick.service == NULL)
         return proxy_backend_reject_missing(r);
     if (!proxy_backend_use(r, &pick))
         return proxy_error_out_of_memory(r);
-    r->backend = c->backend;
+    r->backend = c->target.backend;
     if (proxy_backend_total_timeout_ns(r) > 0)
         proxy_request_deadline_set(r, proxy_backend_total_timeout_ns(r));
     return PROXY_NEXT;
@@ -295,12 +294,12 @@ enum proxy_action module_continuation_begin(struct proxy_request *r,
                                             const struct module_continuation *c)
 {
     enum proxy_action action = adopt(r, c) ? PROXY_NEXT : proxy_error_out_of_memory(r);
-    if (action == PROXY_NEXT && c->service.len > 0)
+    if (action == PROXY_NEXT && c->target.service.len > 0)
         action = bind_service(r, c);
     proxy_series_enter(r);
     r->ns = NULL;
     if (action == PROXY_NEXT)
-        action = proxy_upload_check_length(r);
+        action = c->has_chosen_service ? module_service_check(r) : proxy_upload_check_length(r);
     if (action == PROXY_NEXT && r->is_nested)
         action = enter_nested(r);
     else if (action == PROXY_NEXT)
@@ -315,6 +314,7 @@ bool module_continuation_show(struct proxy_request *r)
 {
     const struct module_continuation *c = r->modules->continuation;
     struct script_exchange *x = &r->modules->x;
+    r->modules->chosen_url = c->target.url;
     x->continuation = &c->at;
     x->path = r->modules->fetched_path;
     x->path_written = !str_eq(x->path, c->path);
@@ -339,6 +339,6 @@ struct str module_continuation_path(const struct proxy_request *r)
 
 bool module_continuation_rejects(const struct proxy_request *r)
 {
-    return !r->is_nested && r->modules != NULL && r->modules->continuation->service.len > 0 &&
-           !r->failure.skip_error_handler;
+    return !r->is_nested && r->modules != NULL &&
+           r->modules->continuation->target.service.len > 0 && !r->failure.skip_error_handler;
 }

@@ -11,7 +11,8 @@ struct module_continuation;
 
 /* Copies the state of r into a, and takes references. Returns NULL at the arena's limit. */
 struct module_continuation *module_continuation_save(const struct proxy_request *r, struct arena *a,
-                                                     const struct script_continuation *at);
+                                                     const struct script_continuation *at,
+                                                     const struct script_target *target);
 
 /* Returns a copy without the client's identity and the values of earlier modules, for a fetch that
  * may serve another request. from must outlive it. Returns NULL at the arena's limit. */

@@ -179,7 +179,7 @@ static void report_to_program(struct proxy_request *r, struct proxy_request *to)
         to->modules->x.failure = f.detail;
 }
 
-/* The running layer has failed, so the one around it gets the failure. */
+/* The running layer has failed or rejected, so the one around it gets the failure. */
 static void leave_layer(struct proxy_request *r)
 {
     struct proxy_modules *m = r->modules;
@@ -190,6 +190,12 @@ static void leave_layer(struct proxy_request *r)
     script_run_feed_end(r->run, SCRIPT_UPSTREAM_BODY, "the middleware has failed");
     if (r->service_model == NULL)
         r->service_model = &no_service;
+    if (m->x.rejection != NULL) { /* r->failure has it */
+        m->x.rejection = NULL;
+        m->x.response_sent = false;
+        m->x.response_status = 0;
+        m->x.response_headers.n = 0;
+    }
     m->x.layer--;
     m->next->is_awaited = true;
 }
@@ -201,7 +207,7 @@ void module_next_on_failure(struct proxy_request *r)
         leave_layer(r);
     if (module_state_is_awaited(r))
         report_to_program(r, r);
-    else if (r->is_continuation)
+    else if (r->is_continuation && !r->is_service_call)
         report_to_program(r, *r->outer);
 }
 

@@ -1,6 +1,7 @@
 #include "proxy/request/modules/next/module_service.h"
 
 #include "proxy/catalog/catalog_service.h"
+#include "proxy/policy_api/policy_caller.h"
 #include "proxy/request/forward/proxy_endpoint.h"
 #include "proxy/request/forward/proxy_hops.h"
 #include "proxy/request/forward/proxy_upload.h"
@@ -57,6 +58,7 @@ bool module_service_choose(void *request, struct str name)
     if (name.len == 0 || str_has_control(name) || !arena_copy(&r->down->arena, name, &name) ||
         !module_service_use(r, name))
         return false;
+    r->modules->chosen_url = (struct str){0};
     r->modules->has_chosen_service = true;
     module_exchange_show_service(r);
     return true;
@@ -79,10 +81,8 @@ bool module_service_pin_endpoint(void *request, struct str id)
 
 enum proxy_action module_service_check(struct proxy_request *r)
 {
-    if (r->service_model->hide_dgate_headers) {
-        (void)http_head_remove(&r->headers, STR("X-DGate-Caller"));
-        (void)http_head_remove(&r->headers, STR("X-DGate-Caller-Groups"));
-    }
+    if (r->service_model->hide_dgate_headers)
+        policy_caller_remove_headers(&r->headers);
     const enum proxy_action action = proxy_upload_check_length(r);
     if (action != PROXY_NEXT || !proxy_upload_receive(r, 0))
         return PROXY_JUMP;

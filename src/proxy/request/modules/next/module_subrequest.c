@@ -13,6 +13,7 @@
 #include "proxy/catalog/catalog.h"
 #include "proxy/catalog/catalog_listeners.h"
 #include "proxy/catalog/catalog_route.h"
+#include "proxy/policy_api/policy_caller.h"
 #include "proxy/request/client_ip.h"
 #include "proxy/request/forward/proxy_headers.h"
 #include "proxy/request/modules/base/module_credential.h"
@@ -20,8 +21,11 @@
 #include "proxy/request/modules/base/nested_head.h"
 #include "proxy/request/modules/next/module_continuation.h"
 #include "proxy/request/modules/next/module_next.h"
+#include "proxy/request/modules/next/service_call.h"
 #include "proxy/request/proxy_error.h"
 #include "proxy/request/proxy_listener.h"
+
+#define SERVICE_OPTION STR("DGate-Service")
 
 static const struct str no_detail;
 
@@ -49,6 +53,8 @@ struct parent {
     uint32_t routed_depth;         /* the same without continuations, which cannot loop */
     uint32_t total;                /* in the root: subrequests so far */
     struct rest *rests;
+    struct catalog_route *route;  /* for service calls; a reference until the proxy stops */
+    struct policy_caller *caller; /* likewise; may be NULL */
     struct arena arena;
     struct http_head head;
     struct str id;
@@ -73,6 +79,7 @@ struct module_subrequest {
     struct http_head *head; /* in the arena of the pipe's server side; NULL: it did not fit */
     struct str route;       /* the route that must match, percent-encoded; empty: any */
     struct rest *rest;      /* the parent's; NULL: it is routed */
+    struct str service;     /* of ctx.fetchService(), percent-encoded; empty: none */
     bool hides_credentials;
 };
 
@@ -82,8 +89,12 @@ static struct parent *ref(struct parent *p)
     return p;
 }
 
-static void release_rests(struct parent *p)
+static void release_state(struct parent *p)
 {
+    catalog_route_unref(p->route);
+    policy_caller_unref(p->caller);
+    p->route = NULL;
+    p->caller = NULL;
     for (; p->rests != NULL; p->rests = p->rests->next)
         module_continuation_release(p->rests->saved);
 }
@@ -93,7 +104,7 @@ static void unref(struct parent *p)
     while (p != NULL && --p->refs == 0) {
         struct parent *root = p->root;
         ilist_remove(&p->node);
-        release_rests(p);
+        release_state(p);
         tls_client_ca_release(p->client_ca);
         free(p->identity);
         free(p->server_name);
@@ -184,7 +195,11 @@ static bool prepare_head(struct module_subrequest *s, struct arena *a, struct ht
     const struct parent *p = s->parent;
     if (is_nested(s))
         return p->request != NULL && prepare_nested(s, a, given);
-    if ((s->rest != NULL && !borrow_headers(a, &s->head->headers, given)) ||
+    if (s->rest == NULL) {
+        s->service = http_head_value(&s->head->headers, SERVICE_OPTION);
+        (void)http_head_remove(&s->head->headers, SERVICE_OPTION);
+    }
+    if (((s->rest != NULL || s->service.len > 0) && !borrow_headers(a, &s->head->headers, given)) ||
         !complete_head(a, s->head, p))
         return false;
     take_options(s);
@@ -212,7 +227,8 @@ static bool serve(void *user, struct exchange *x)
     if (r == NULL)
         return false;
     r->subrequest = s;
-    r->is_continuation = s->rest != NULL;
+    r->is_service_call = s->service.len > 0;
+    r->is_continuation = s->rest != NULL || r->is_service_call;
     r->is_nested = is_nested(s);
     r->outer = &s->parent->request;
     if (r->is_nested) {
@@ -261,8 +277,9 @@ static struct exchange *open_exchange(struct http_client *c, const struct http_c
 {
     struct parent *p = container_of(c, struct parent, client);
     const struct proxy_options *o = &p->proxy->options;
+    const bool is_routed = http_head_find_name(&q->head->headers, SERVICE_OPTION) == NULL;
     struct proxy *proxy =
-        o->find_proxy != NULL ? o->find_proxy(o->on_failure_user, q->head) : p->proxy;
+        o->find_proxy != NULL && is_routed ? o->find_proxy(o->on_failure_user, q->head) : p->proxy;
     return open_pipe(p, proxy, NULL, q);
 }
 
@@ -353,10 +370,10 @@ static struct rest *add_rest(struct parent *p, struct module_continuation *saved
 }
 
 static void save_rest(struct script_routes *routes, void *request,
-                      const struct script_continuation *at)
+                      const struct script_continuation *at, const struct script_target *target)
 {
     struct parent *p = container_of(routes, struct parent, routes);
-    (void)add_rest(p, module_continuation_save(request, &p->arena, at), at->position);
+    (void)add_rest(p, module_continuation_save(request, &p->arena, at, target), at->position);
 }
 
 static struct http_client *find_rest(struct script_routes *routes, uint32_t position)
@@ -384,6 +401,8 @@ static struct parent *create_parent(const struct proxy_request *r)
     p->routes.find = find_rest;
     p->refs = 1;
     p->proxy = r->proxy;
+    p->route = catalog_route_ref(r->route);
+    p->caller = r->caller != NULL ? policy_caller_ref(r->caller) : NULL;
     ilist_push(&r->proxy->subrequest_parents, &p->node);
     arena_init(&p->arena, r->down->arena.limit);
     p->depth = module_subrequest_depth(r);
@@ -436,9 +455,11 @@ struct exchange *module_subrequest_open_inner(struct proxy_request *r,
     if (routes == NULL)
         return NULL;
     struct parent *p = container_of(routes, struct parent, routes);
-    struct rest *rest = routes->is_closed
-                            ? NULL
-                            : add_rest(p, module_continuation_save(r, &p->arena, &at), at.position);
+    struct rest *rest =
+        routes->is_closed
+            ? NULL
+            : add_rest(p, module_continuation_save(r, &p->arena, &at, &(struct script_target){0}),
+                       at.position);
     struct exchange *x = rest != NULL ? open_rest(&rest->client, q) : NULL;
     unref(p);
     return x;
@@ -474,6 +495,19 @@ const struct http_headers *module_subrequest_pass_trailers(struct proxy_request 
     return trailers;
 }
 
+static enum proxy_action begin_service_call(struct proxy_request *r, struct parent *p)
+{
+    if (p->route == NULL)
+        return proxy_request_abort(r, EXCHANGE_CANCELED);
+    /* A guard may have set the caller since the copy was made. */
+    return service_call_begin(
+        r, &(struct service_call){.service = r->subrequest->service,
+                                  .route = p->route,
+                                  .caller = p->request != NULL ? p->request->caller : p->caller,
+                                  .parent = &p->head,
+                                  .client = &root_of(p)->head});
+}
+
 enum proxy_action module_subrequest_check(struct proxy_request *r)
 {
     struct parent *p = r->subrequest->parent;
@@ -484,6 +518,8 @@ enum proxy_action module_subrequest_check(struct proxy_request *r)
     }
     if (r->is_inner) /* r has the path and query now, like those that a module has set */
         r->subrequest->head->target = p->head.target;
+    if (r->is_service_call)
+        return begin_service_call(r, p);
     if (r->is_continuation)
         return module_continuation_begin(r, r->subrequest->rest->saved);
     if (p->routed_depth >= MODULE_SUBREQUEST_DEPTH_MAX) {
@@ -551,7 +587,7 @@ void module_subrequest_stop_all(struct proxy *p)
         while ((n = ilist_pop(&p->subrequest_parents)) != NULL) {
             struct parent *parent = container_of(n, struct parent, node);
             parent->routes.is_closed = true;
-            release_rests(parent); /* a detached run may outlive the catalog */
+            release_state(parent); /* a detached run may outlive the catalog */
         }
         n = ilist_pop(&p->subrequests);
         if (n == NULL)

@@ -14,6 +14,7 @@
 #include "proxy/request/forward/proxy_endpoint.h"
 #include "proxy/request/forward/proxy_grpc.h"
 #include "proxy/request/forward/proxy_upload.h"
+#include "proxy/request/modules/base/module_caller.h"
 #include "proxy/request/modules/base/module_credential.h"
 #include "proxy/request/modules/base/module_error.h"
 #include "proxy/request/modules/base/module_headers.h"
@@ -26,6 +27,7 @@
 #include "proxy/request/modules/next/module_retry.h"
 #include "proxy/request/modules/next/module_service.h"
 #include "proxy/request/modules/next/module_subrequest.h"
+#include "proxy/request/modules/next/module_target.h"
 #include "proxy/request/modules/steps/proxy_modules.h"
 #include "proxy/request/proxy_error.h"
 #include "proxy/request/proxy_policy.h"
@@ -193,6 +195,10 @@ const struct script_stream_ops module_stream_flow = {
     .open_routes = module_subrequest_open,
     .may_enter_layer = module_next_may_enter_layer,
     .choose_service = module_service_choose,
+    .check_target = module_target_check,
+    .choose_target = module_target_choose,
+    .list_endpoints = module_target_list_endpoints,
+    .set_caller = module_caller_set,
     .pin_endpoint = module_service_pin_endpoint,
     .endpoint_id = endpoint_id,
     .retry = module_retry_request,

@@ -17,6 +17,7 @@
 #include "proxy/request/forward/proxy_upload.h"
 #include "proxy/request/modules/base/module_bodies.h"
 #include "proxy/request/modules/base/module_bypass.h"
+#include "proxy/request/modules/base/module_caller.h"
 #include "proxy/request/modules/base/module_conditions.h"
 #include "proxy/request/modules/body/module_event_stream.h"
 #include "proxy/request/modules/body/module_events.h"
@@ -34,6 +35,7 @@
 #include "proxy/request/modules/next/module_retry.h"
 #include "proxy/request/modules/next/module_service.h"
 #include "proxy/request/modules/next/module_subrequest.h"
+#include "proxy/request/modules/next/module_target.h"
 #include "proxy/request/modules/next/proxy_fallback.h"
 #include "proxy/request/observe/proxy_trace.h"
 #include "proxy/request/own_origin.h"
@@ -291,7 +293,7 @@ enum proxy_action proxy_modules_upstream_fetched(struct proxy_request *r)
     if (action != PROXY_NEXT || m->outcome.text.len == 0)
         return action;
     struct err e;
-    if (upstream_url_parse(a, m->outcome.text, &r->attempt.module_url, &e) != ERR_OK) {
+    if (module_target_use_url(r, m->outcome.text, &e) != ERR_OK) {
         struct str detail = {0};
         if (!arena_printf(a, &detail, "fetchUpstream returned an invalid URL: %s: \"%.*s\"", e.msg,
                           STR_ARG(m->outcome.text)))
@@ -299,10 +301,17 @@ enum proxy_action proxy_modules_upstream_fetched(struct proxy_request *r)
         return module_call_reject_result(r, PROXY_CODE_MODULE_INVALID_UPSTREAM,
                                          "fetchUpstream returned an invalid URL", detail);
     }
-    r->attempt.url = &r->attempt.module_url;
-    if (r->target != NULL && !proxy_attempt_is_for_service(r))
-        proxy_fallback_leave(r);
     return PROXY_NEXT;
+}
+
+enum proxy_action proxy_modules_apply_choices(struct proxy_request *r)
+{
+    const struct str url = r->modules->chosen_url;
+    struct err e;
+    /* The URL was valid at next(). */
+    if (url.len > 0 && r->attempt.url == NULL && module_target_use_url(r, url, &e) != ERR_OK)
+        return proxy_error_out_of_memory(r);
+    return module_caller_add_headers(r) ? PROXY_NEXT : proxy_error_out_of_memory(r);
 }
 
 /* Drops a pending call, so that modules cannot change the response while it is sent. */

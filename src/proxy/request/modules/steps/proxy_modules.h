@@ -13,6 +13,9 @@ enum proxy_action proxy_modules_begin(struct proxy_request *r);
 enum proxy_action proxy_modules_modify_request(struct proxy_request *r);
 enum proxy_action proxy_modules_request_modified(struct proxy_request *r);
 
+/* Step MODULE_CHOICES: applies the URL of next() and the caller of a guard. */
+enum proxy_action proxy_modules_apply_choices(struct proxy_request *r);
+
 /* Steps FETCH_UPSTREAM and UPSTREAM_FETCHED: fetchUpstream, which may bypass the balancer. */
 enum proxy_action proxy_modules_fetch_upstream(struct proxy_request *r);
 enum proxy_action proxy_modules_upstream_fetched(struct proxy_request *r);
