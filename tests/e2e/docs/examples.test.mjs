@@ -177,7 +177,7 @@ example('reusable-modules', async () => {
 });
 
 test('every example has a test', () => {
-    const folders = readdirSync('examples', { withFileTypes: true }).filter((entry) => entry.isDirectory() && !['applications', 'chat'].includes(entry.name)); // see site_applications.test.mjs and tests/databases/
+    const folders = readdirSync('examples', { withFileTypes: true }).filter((entry) => entry.isDirectory() && !['applications', 'chat', 'saas-api'].includes(entry.name)); // see site_applications.test.mjs, saas_api.test.mjs and tests/databases/
     assert.deepEqual(new Set(folders.map((entry) => entry.name)), tested);
 });
 
