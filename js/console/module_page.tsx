@@ -2,7 +2,7 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { canWrite, canWriteAnywhere, message, type Fields } from './api.js';
 import { Activity } from './activity.js';
-import { check, examplePath, isBusy, isRuntimeMissing, routeLink, run, sourceOf, withImports, type TestRequest, type RunResult, type Problem, type Source } from './module_test.js';
+import { check, examplePath, isBusy, isRuntimeMissing, routeLink, run, withImports, type TestRequest, type RunResult, type Problem, type Source } from './module_test.js';
 import { Code } from './code.js';
 import type { Editor, Diagnostic } from './editor.js';
 import { CancelLink, EditFailure, problemsOf, useFirstProblem } from './editing.js';
@@ -15,8 +15,8 @@ import { DeleteButton, ResourceFields, useResource } from './resource_page.js';
 import { FileNotice } from './source.js';
 import { decode, encode } from './format.js';
 import { jsonText, parseJson } from './json.js';
-import { isMap } from './schema.js';
-import { displayName, fileOf, moduleNamesOf, routeTitle } from './sites.js';
+import { titleOf } from './policies.js';
+import { displayName, fileOf, routeTitle, runsModule } from './sites.js';
 import { FIRST_TEMPLATE } from './template_sources.js';
 import { TemplateSelect } from './templates.js';
 
@@ -88,6 +88,7 @@ function TestResponse({ result }: { result: RunResult }) {
     return (
         <div class="test-response" role="status">
             {result.status ? <p><strong class={result.status >= 500 ? 'bad' : ''}>{result.status}</strong></p> : <p class="error">No response.</p>}
+            {result.skippedPolicies && <p class="about">A test cannot run these policies of the route: {result.skippedPolicies.map(titleOf).join(', ')}.</p>}
             {result.headers?.length ? <pre class="faint">{result.headers.map(h => h.join(': ')).join('\n')}</pre> : null}
             {body && <pre>{body}</pre>}
             {result.log.length > 0 && <pre class="log">{result.log.map(shortLogLine).join('\n')}</pre>}
@@ -95,7 +96,9 @@ function TestResponse({ result }: { result: RunResult }) {
     );
 }
 
-function TestRequestForm({ namespace, modules, api, background, route }: { namespace: string; modules: Source[]; api?: string; background: boolean; route?: Fields }) {
+function TestRequestForm({ namespace, modules, api, background, routes }: { namespace: string; modules: Source[]; api?: string; background: boolean; routes: Fields[] }) {
+    const [chosen, choose] = useState<string>();
+    const route = chosen === undefined ? routes[0] : routes.find(r => nameOf(r) === chosen);
     const [request, setRequest] = useState<TestRequest>({ method: 'GET', path: '', headers: '', body: '' });
     const [result, setResult] = useState<RunResult>();
     const [error, setError] = useState<unknown>();
@@ -110,6 +113,7 @@ function TestRequestForm({ namespace, modules, api, background, route }: { names
             setResult(await run(namespace, modules, { ...request, path: request.path || defaultPath }, route, upstream, api, background));
             setError(undefined);
         } catch (e) {
+            setResult(undefined);
             setError(e);
         }
         setBusy(false);
@@ -119,6 +123,12 @@ function TestRequestForm({ namespace, modules, api, background, route }: { names
         <section aria-label="Test request">
             <h2>Test request</h2>
             <form onSubmit={submit}>
+                {routes.length > 0 && (
+                    <select aria-label="Route" value={route ? nameOf(route) : ''} onChange={e => choose(e.currentTarget.value)}>
+                        {routes.map(r => <option value={nameOf(r)}>On route {routeTitle(r)}</option>)}
+                        <option value="">Without a route</option>
+                    </select>
+                )}
                 <div class="line">
                     <select aria-label="Method" value={request.method} onChange={set('method')}>{['GET', 'POST', 'PUT', 'PATCH', 'DELETE'].map(m => <option>{m}</option>)}</select>
                     <input aria-label="Request path" placeholder={defaultPath} spellcheck={false} value={request.path} onInput={set('path')} />
@@ -156,9 +166,8 @@ export function ModulePage({ parts }: { parts: string[] }) {
     const uploadErrors = problemsOf(r.failure).filter(p => p.path === 'payload').map(p => parseProblem(p.error));
     const problems = uploadErrors.length > 0 ? uploadErrors : checked.problems;
     const diagnostics = useMemo(() => (problems ?? []).filter(p => p.line && isOwn(p, name)) as Diagnostic[], [problems]);
-    const routes = resources('route', namespace).value.items.filter(route => [route.modules, route.guards].flat().some(entry => (isMap(entry) ? entry.name : entry) === name) && namespaceOf(route) === namespace);
-    // A test request passes the other modules of the first route too.
-    const chain = moduleNamesOf(routes[0]?.modules).flatMap(each => (each === name ? [edited] : others.filter(m => nameOf(m) === each).map(sourceOf)));
+    const home = resources('namespace').value.items.find(n => nameOf(n) === namespace);
+    const routes = resources('route', namespace).value.items.filter(route => namespaceOf(route) === namespace && runsModule(route, home, name));
     const save = r.submit;
     const title = r.isNew ? 'New module' : fileOf(r.stored ?? {}) ?? displayName('module', parts[0], parts.at(-1)!);
     if (value === undefined || r.schema === undefined)
@@ -183,7 +192,7 @@ export function ModulePage({ parts }: { parts: string[] }) {
                     <FileNotice of={r.source} />
                     {!r.isNew && <Activity kind={kind} value={r.stored!} />}
                     {!r.isNew && <p class="about">{routes.length > 0 ? <>Used by {routes.map((route, i) => <>{i > 0 && ', '}<a href={routeLink(route)}>{routeTitle(route)}</a></>)}</> : resources('route', namespace).value.state === 'complete' && 'No route uses this module.'}</p>}
-                    {!readonly && <TestRequestForm namespace={namespace} modules={chain.includes(edited) && chain.length > 1 ? withImports(chain, others) : modules} api={api} background={value?.background === true} route={routes[0]} />}
+                    {!readonly && <TestRequestForm namespace={namespace} modules={modules} api={api} background={value?.background === true} routes={routes} />}
                     {!r.isNew && <Log query={`namespace=${encodeURIComponent(namespace)}&module=${encodeURIComponent(name)}`} />}
                     <details class="more" open={r.isNew || problemsOf(r.failure).length > uploadErrors.length || undefined}>
                         <summary>Settings</summary>

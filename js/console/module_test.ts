@@ -3,9 +3,10 @@ import { call, ApiError, type Fields } from './api.js';
 import { nameOf, pathOf, kindOf } from './kinds.js';
 import { decode } from './format.js';
 import { importsOf } from './imports.js';
+import { hostsOf } from './sites.js';
 
 export interface Problem { file?: string; line?: number; column?: number; text: string }
-export interface RunResult { status?: number; headers?: [string, string][]; body?: string; bodyBase64?: string; log: string[] }
+export interface RunResult { status?: number; headers?: [string, string][]; body?: string; bodyBase64?: string; skippedPolicies?: string[]; log: string[] }
 export interface Source { name: string; payloadRaw: string; moduleType: string }
 
 const withoutExtension = (name: string) => name.replace(/\.[jt]s$/, '');
@@ -34,8 +35,10 @@ export interface TestRequest { method: string; path: string; headers: string; bo
 /** Without an upstream, an echo stands for it. */
 export async function run(namespace: string, modules: Source[], input: TestRequest, route?: Fields, upstream?: string, moduleApi?: string, background?: boolean): Promise<RunResult> {
     const headers = Object.fromEntries(input.headers.split('\n').filter(l => l.includes(':')).map(l => [l.slice(0, l.indexOf(':')).trim(), l.slice(l.indexOf(':') + 1).trim()]));
+    const host = route && hostsOf(route)[0]?.replace('*', 'www');
+    if (host && !/^\s*host\s*:/im.test(input.headers)) headers.Host = host;
     const request = { method: input.method, path: input.path, headers, body: input.body || undefined };
-    const body = { modules, request, upstream, echo: !upstream, paths: route?.paths, stripPath: route?.stripPath, moduleApi, background };
+    const body = { modules, request, upstream, echo: !upstream, route: route && nameOf(route), moduleApi, background };
     return (await call<RunResult>('POST', `module-run?namespace=${encodeURIComponent(namespace)}`, body)).data;
 }
 

@@ -32,6 +32,13 @@ export const routeTitle = (route: Fields, site?: string): string => titleParts(r
 
 export const moduleNamesOf = (v: Json | undefined): string[] => (Array.isArray(v) ? v : []).map(m => String(isMap(m) ? m.name : m));
 
+/** Returns true if a route lists the module, inherits it from its namespace, or has a policy that selects it. */
+export function runsModule(route: Fields, namespace: Fields | undefined, name: string): boolean {
+    const { auth, upstreamModifier } = { ...(namespace?.policies as Fields), ...(route.policies as Fields) };
+    const inherited = stringsOf(route.skipModules).includes(name) || isTargetOnly(route) ? [] : namespace?.modules;
+    return [route.modules, route.guards, inherited, [isMap(auth) ? auth.module : undefined, upstreamModifier].filter(isMap)].flatMap(moduleNamesOf).includes(name);
+}
+
 /** A site gives such a name to a guard, and to one of several modules. */
 export const isHashedModule = (name: string): boolean => /_(guard|module)-[\da-f]{8}$/.test(name);
 

@@ -289,6 +289,17 @@ bool harness_route_add_services(struct harness_route *r, const json_t *services,
     return true;
 }
 
+bool harness_route_set_namespace(struct harness_route *r, const json_t *fields,
+                                 struct model_problems *problems)
+{
+    struct model_resource *ns =
+        decode_resource(MODEL_NAMESPACE, fields, NAMESPACE, json_object(), problems);
+    if (ns == NULL)
+        return false;
+    catalog_put(r->catalog, ns);
+    return true;
+}
+
 void harness_route_add_modules(struct harness_route *r, const struct source_list *modules)
 {
     for (size_t i = 0; i < modules->n; i++)

@@ -23,6 +23,11 @@ bool harness_route_add_services(struct harness_route *r, const json_t *services,
                                 struct model_problems *problems)
     __attribute__((warn_unused_result));
 
+/* Gives the namespace these fields, which may be NULL. Returns false and adds problems on failure. */
+bool harness_route_set_namespace(struct harness_route *r, const json_t *fields,
+                                 struct model_problems *problems)
+    __attribute__((warn_unused_result));
+
 /* Lets ctx.fetchRoute() of r's modules reach target, which must outlive r. */
 void harness_route_add_target(struct harness_route *r, struct harness_route *target);
 

@@ -11,10 +11,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "config/model/operations/hidden_fields.h"
+#include "control/admin/admin_lookup.h"
 #include "control/admin/admin_request.h"
 #include "control/admin/admin_response.h"
 #include "control/admin/admin_share.h"
 #include "control/admin/ops/admin_workbench_output.h"
+#include "control/admin/ops/admin_workbench_route.h"
 #include "control/admin/resources/admin_input.h"
 #include "core/base/container.h"
 #include "core/base/file.h"
@@ -48,6 +51,8 @@ struct admin_workbench {
     struct {
         VEC_OF(char *);
     } args;
+    json_t *files;   /* of the modules, by name */
+    json_t *skipped; /* policies of the route */
 };
 
 /* --- the temporary directory --- */
@@ -79,6 +84,8 @@ static void free_workbench(struct admin_workbench *w)
     for (size_t i = 0; i < w->args.n; i++)
         free(w->args.v[i]);
     vec_finish(&w->args);
+    json_decref(w->files);
+    json_decref(w->skipped);
     timeout_finish(&w->timeout);
     w->rq->workbench = NULL;
     free(w);
@@ -159,6 +166,7 @@ static void add_module(struct admin_workbench *w, const json_t *module, size_t i
     char operand[2 * PATH_SIZE];
     (void)snprintf(operand, sizeof(operand), "%s/%s", w->folder, file);
     add_arg(w, operand);
+    json_put_string(w->files, json_get_text(module, "name"), file);
 }
 
 static void add_option(struct admin_workbench *w, const char *name, struct str value)
@@ -232,10 +240,11 @@ static void reply(struct admin_workbench *w, bool exited_normally)
             "dgate-runtime terminated abnormally: it ran out of memory, or the module crashed it");
     } else {
         const struct str text = buf_str(&out);
-        admin_response_data(w->rq, 200,
-                            w->is_run
-                                ? admin_workbench_output_response(text, buf_str(&log), w->folder)
-                                : admin_workbench_output_problems(text, w->folder));
+        json_t *data = w->is_run ? admin_workbench_output_response(text, buf_str(&log), w->folder)
+                                 : admin_workbench_output_problems(text, w->folder);
+        if (json_array_size(w->skipped) > 0)
+            json_put_shared(data, "skippedPolicies", w->skipped);
+        admin_response_data(w->rq, 200, data);
     }
     buf_finish(&out);
     buf_finish(&log);
@@ -316,13 +325,60 @@ static void add_route(struct admin_workbench *w, const json_t *body)
         add_option(w, "--upstream", upstream);
     if (json_get_bool(body, "echo"))
         add_arg(w, "--echo");
-    if (json_get_bool(body, "stripPath"))
-        add_arg(w, "--strip-path");
-    json_each (path, json_object_get(body, "paths"))
-        add_option(w, "--path", json_text_str(path));
+    if (json_object_get(body, "route") != NULL) {
+        char file[2 * PATH_SIZE];
+        (void)snprintf(file, sizeof(file), "%s/route.json", w->folder);
+        add_option(w, "--route", str_of(file));
+    }
 }
 
-static void build_args(struct admin_workbench *w, const json_t *body,
+struct stored_route {
+    struct admin_workbench *w;
+    struct store_read *read;
+    struct model_problems *problems;
+};
+
+/* Adds the stored module, unless the request has one of that name. A built-in one has no file. */
+static const char *provide_module(void *user, const char *name)
+{
+    const struct stored_route *s = user;
+    const struct model_ref ref = {
+        .kind = MODEL_MODULE, .ns = admin_request_ns(s->w->rq), .name = str_of(name)};
+    struct model_resource *r =
+        json_object_get(s->w->files, name) == NULL ? admin_lookup_read(s->read, &ref) : NULL;
+    if (r != NULL) {
+        json_auto_t *module = hidden_fields_hide_in(r, model_encode(r, MODEL_TO_API));
+        add_module(s->w, module, json_object_size(s->w->files), s->problems);
+        model_destroy(r);
+    }
+    const char *file = json_get_string(s->w->files, name);
+    return file != NULL ? file : name;
+}
+
+static void write_route(struct stored_route *s, struct str name)
+{
+    const struct str home = admin_request_ns(s->w->rq);
+    struct model_resource *route = admin_lookup_read(
+        s->read, &(struct model_ref){.kind = MODEL_ROUTE, .ns = home, .name = name});
+    if (route == NULL) {
+        model_problems_add(s->problems, "route", "expected the name of a route in namespace %.*s",
+                           STR_ARG(home));
+        return;
+    }
+    struct model_resource *ns =
+        admin_lookup_read(s->read, &(struct model_ref){.kind = MODEL_NAMESPACE, .name = home});
+    json_auto_t *fields =
+        admin_workbench_route_describe(route, ns, provide_module, s, s->w->skipped);
+    struct buf text;
+    buf_init(&text, s->w->admin->options.body_max);
+    if (!json_text_write(&text, fields) || !write_file(s->w, "route.json", buf_str(&text)))
+        model_problems_add(s->problems, "route", "cannot write the route to a temporary file");
+    buf_finish(&text);
+    model_destroy(ns);
+    model_destroy(route);
+}
+
+static void build_args(struct admin_workbench *w, struct store_read *read, const json_t *body,
                        struct model_problems *problems)
 {
     const json_t *modules = json_object_get(body, "modules");
@@ -346,6 +402,8 @@ static void build_args(struct admin_workbench *w, const json_t *body,
     add_arg(w, "--");
     for (size_t i = 0; i < json_array_size(modules) && i < MODULES_MAX; i++)
         add_module(w, json_array_get(modules, i), i, problems);
+    if (w->is_run && json_object_get(body, "route") != NULL)
+        write_route(&(struct stored_route){w, read, problems}, json_text_member(body, "route"));
 }
 
 static size_t workbenches_of(const struct admin_request *rq)
@@ -369,14 +427,22 @@ static void begin(struct admin_request *rq, const json_t *body, const char *prog
 {
     struct err e = {0};
     struct model_problems problems = {0};
+    struct store_read *read = admin_request_snapshot(rq);
+    if (read == NULL)
+        return;
     struct admin_workbench *w = mem_alloc(sizeof(*w));
-    *w = (struct admin_workbench){.rq = rq, .admin = rq->admin, .is_run = is_run};
+    *w = (struct admin_workbench){.rq = rq,
+                                  .admin = rq->admin,
+                                  .is_run = is_run,
+                                  .files = json_object(),
+                                  .skipped = json_array()};
     rq->workbench = w;
     rq->hooks = &hooks;
     timeout_init(&w->timeout, rq->admin->options.loop, on_timeout);
     const bool has_folder = make_folder(w);
     if (has_folder)
-        build_args(w, body, &problems);
+        build_args(w, read, body, &problems);
+    store_read_close(read);
     if (problems.n > 0) {
         admin_response_problems(rq, &problems);
         free_workbench(w);

@@ -6,6 +6,7 @@
 
 #include "core/base/arguments.h"
 #include "core/base/container.h"
+#include "core/base/file.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
 #include "http/protected_listener.h"
@@ -14,13 +15,13 @@
 #include "programs/runtime/hang_guard.h"
 #include "programs/runtime/harness_route.h"
 #include "programs/runtime/request_options.h"
+#include "programs/runtime/selected_modules.h"
 #include "state/change/validate/validation_cache.h"
 
 enum {
     UPSTREAM = REQUEST_OPTIONS_COUNT,
     ECHO,
-    PATH,
-    STRIP_PATH,
+    ROUTE,
     CONFIG,
     MODULE_API,
     BACKGROUND,
@@ -28,15 +29,15 @@ enum {
     DENY,
     OPTION_HELP
 };
-enum { ECHO_MAX = 16 * 1024 * 1024 };
+enum { ECHO_MAX = 16 * 1024 * 1024, ROUTE_MAX = 16 * 1024 * 1024 };
 
 static const struct usage_option OPTIONS[] = {
     REQUEST_OPTIONS_TABLE,
     {"--upstream", "-u", "URL", "upstream URL to which the route forwards"},
     {"--echo", NULL, NULL,
      "without --upstream: forward to an echo, which returns the request as JSON"},
-    {"--path", NULL, "PATTERN", "path pattern of the route, instead of --param; repeatable"},
-    {"--strip-path", NULL, NULL, "strip the matched path, as the stripPath field of a route does"},
+    {"--route", NULL, "FILE",
+     "JSON object with the fields of the \"route\" and its \"namespace\", which name the modules"},
     {"--config", "-c", "FILE",
      "configuration file with the limits to apply (default: built-in limits)"},
     {"--module-api", NULL, SOURCES_APIS, "module API, as in the moduleApi field of a module"},
@@ -69,8 +70,7 @@ struct run {
     struct request_options request;
     const char *upstream;
     bool has_echo;
-    bool strips_path;
-    json_t *paths;
+    json_t *given; /* by --route; NULL: none */
     const char *config_file;
     const char *api;
     bool has_background;
@@ -215,23 +215,67 @@ static bool may_forward(const struct source_list *modules)
     return functions != 0 && (functions & CHANGE_REQUEST_HANDLER) == 0;
 }
 
+/* Appends the modules of a field, whose entries are names or {name, options}. */
+static void load_listed(const struct run *r, const json_t *entries, struct source_list *list,
+                        struct model_problems *problems)
+{
+    json_each (entry, entries) {
+        const char *name =
+            json_is_string(entry) ? json_string_value(entry) : json_get_text(entry, "name");
+        const struct source *file = sources_find(r->sources, NULL, name, problems);
+        if (file == NULL || !sources_load(r->sources, file, list, problems))
+            model_problems_add(problems, "", "cannot load module \"%s\"", name);
+    }
+}
+
+/* Sets r->route, or adds problems. own are the modules that the route lists. */
+static void create_route(struct run *r, json_t *fields, const struct source_list *own,
+                         struct model_problems *problems)
+{
+    const bool echoes = r->has_echo && r->upstream == NULL &&
+                        (may_forward(own) || (r->given != NULL && own->n == 0));
+    const char *url = echoes ? "http://echo.invalid" : r->upstream;
+    json_auto_t *service = url != NULL ? json_pack("{s:[s]}", "urls", url) : NULL;
+    if (url == NULL)
+        (void)json_object_del(fields, "stripPath");
+    r->route = harness_route_create(&r->harness, fields, service, own, !echoes, problems);
+}
+
+static void create_given_route(struct run *r, struct model_problems *problems)
+{
+    json_t *fields = json_ensure_object(r->given, "route");
+    const json_t *ns = json_object_get(r->given, "namespace");
+    struct source_list own = {0};
+    struct source_list others = {0};
+    load_listed(r, json_object_get(fields, "guards"), &own, problems);
+    load_listed(r, json_object_get(fields, "modules"), &own, problems);
+    load_listed(r, json_object_get(ns, "modules"), &others, problems);
+    if (selected_modules_load(&r->harness, r->sources, json_object_get(fields, "policies"), &others,
+                              problems))
+        create_route(r, fields, &own, problems);
+    if (r->route != NULL)
+        harness_route_add_modules(r->route, &others);
+    if (r->route != NULL && !harness_route_set_namespace(r->route, ns, problems)) {
+        harness_route_destroy(r->route);
+        r->route = NULL;
+    }
+    vec_finish(&others);
+    vec_finish(&own);
+}
+
 static int make_route(struct run *r)
 {
     struct model_problems problems = {0};
-    const bool echoes = r->has_echo && r->upstream == NULL && may_forward(&r->modules);
-    const char *url = echoes ? "http://echo.invalid" : r->upstream;
-    if (json_array_size(r->paths) == 0)
-        json_push(r->paths, json_text_string(r->pattern));
-    json_t *fields = json_pack("{s:O, s:b}", "paths", r->paths, "stripPath",
-                               (int)(r->strips_path && url != NULL));
-    json_t *service = url != NULL ? json_pack("{s:[s]}", "urls", url) : NULL;
+    json_auto_t *fields = json_pack("{s:[o]}", "paths", json_text_string(r->pattern));
     int status = ARGUMENTS_FAILED;
     r->harness.denied = deny_list_chain(&r->denied);
     harness_open(&r->harness, r->config);
     hang_guard_set((uint64_t)r->config->limits.hang_cpu_ms);
-    if (request_options_seed_state(&r->request, &r->harness.state))
-        r->route =
-            harness_route_create(&r->harness, fields, service, &r->modules, !echoes, &problems);
+    const bool is_seeded = request_options_seed_state(&r->request, &r->harness.state);
+    if (is_seeded && r->given != NULL)
+        create_given_route(r, &problems);
+    else if (is_seeded)
+        create_route(r, fields, &r->modules, &problems);
     if (r->route != NULL)
         status = request(r);
     else
@@ -240,8 +284,6 @@ static int make_route(struct run *r)
     harness_route_destroy(r->route);
     harness_close(&r->harness);
     model_problems_finish(&problems);
-    json_decref(service);
-    json_decref(fields);
     return status;
 }
 
@@ -297,16 +339,29 @@ static int start(struct run *r)
     return r->pattern.len > 0 ? run(r) : ARGUMENTS_USAGE;
 }
 
+static bool read_route(struct run *r)
+{
+    struct err e = {.msg = "expected a JSON object"};
+    struct buf text;
+    buf_init(&text, ROUTE_MAX);
+    json_decref(r->given);
+    r->given = file_read(r->arguments.value, &text, &e) == ERR_OK
+                   ? json_text_parse(buf_str(&text), &e)
+                   : NULL;
+    buf_finish(&text);
+    if (!json_is_object(r->given))
+        (void)arguments_usage_error(&r->arguments, "--route %.200s: %s", r->arguments.value, e.msg);
+    return json_is_object(r->given);
+}
+
 static bool take_option(struct run *r, int option)
 {
     if (option == UPSTREAM)
         r->upstream = r->arguments.value;
     else if (option == ECHO)
         r->has_echo = true;
-    else if (option == PATH)
-        json_push(r->paths, json_text_string(str_of(r->arguments.value)));
-    else if (option == STRIP_PATH)
-        r->strips_path = true;
+    else if (option == ROUTE)
+        return read_route(r);
     else if (option == CONFIG)
         r->config_file = r->arguments.value;
     else if (option == BACKGROUND)
@@ -324,7 +379,7 @@ static bool take_option(struct run *r, int option)
 
 int run_command_run(char **args)
 {
-    struct run r = {.api = "auto", .paths = json_array()};
+    struct run r = {.api = "auto"};
     int option = 0;
     bool ok = true;
     arguments_init(&r.arguments, &run_command_usage, args);
@@ -338,7 +393,7 @@ int run_command_run(char **args)
     } else if (ok && option == ARGUMENTS_END) {
         status = start(&r);
     }
-    json_decref(r.paths);
+    json_decref(r.given);
     deny_list_finish(&r.denied);
     request_options_finish(&r.request);
     arguments_finish(&r.arguments);
