@@ -8,7 +8,8 @@ import { Differences, type Difference } from './differences.js';
 import { jsonText } from './json.js';
 import { versionOf } from './lists.js';
 
-export type Failure = { error: unknown } | undefined;
+/** isGone: another client has deleted what the draft edits. */
+export type Failure = { error: unknown; isGone?: boolean } | undefined;
 export type Version = ApiResponse<Fields> & { etag: string };
 
 export interface Subject {
@@ -37,11 +38,15 @@ export interface Edit {
     setFailure: (failure: Failure) => void;
     setValue: (value: Fields) => void;
     discard: () => void;
-    /** Makes the edit replace the version that is stored now. */
+    /** Makes the edit replace the version that is stored now, or create a deleted one again. */
     rebase: () => void;
     save: () => Promise<Version | undefined>;
 }
 
+/** Stands for the ETag of a deleted thing. */
+const GONE = 'gone';
+
+const isMissing = (error: unknown): boolean => error instanceof ApiError && error.status === 404;
 const isConflict = (error: unknown): boolean => error instanceof ApiError && error.code === 'revision_conflict';
 
 /** The state of a form. Its draft outlives the page, and the stored version follows other clients' changes. */
@@ -58,7 +63,7 @@ export function useEdit({ kind, id, initial, read, write }: Subject): Edit {
             if (turn === s.turn) update({ stored, loads: s.loads + Number(stored.etag !== s.stored?.etag && !drafts.has(id)), failure: drafts.has(id) && s.stored ? s.failure : undefined });
         } catch (error) {
             if (!s.stored && error instanceof ApiError && [403, 404].includes(error.status)) drafts.delete(id);
-            if (turn === s.turn) update({ failure: { error } });
+            if (turn === s.turn) update({ failure: { error, isGone: isMissing(error) && drafts.has(id) } });
         }
     };
     useEffect(() => void (!isNew && !s.busy && refresh()), [versionOf(kind)]);
@@ -67,7 +72,7 @@ export function useEdit({ kind, id, initial, read, write }: Subject): Edit {
         if (s.busy) return undefined;
         update({ busy: true, turn: s.turn + 1 });
         try {
-            const saved = await write(value, isNew ? { 'If-None-Match': '*' } : etag ? { 'If-Match': etag } : {}, s.stored!.data);
+            const saved = await write(value, isNew || etag === GONE ? { 'If-None-Match': '*' } : etag ? { 'If-Match': etag } : {}, s.stored!.data);
             const typed = drafts.get(id)?.value ?? value;
             drafts.delete(id);
             update({ stored: isNew ? { data: value, etag } : { source: s.stored!.source, ...saved }, failure: undefined, busy: false });
@@ -76,7 +81,7 @@ export function useEdit({ kind, id, initial, read, write }: Subject): Edit {
         } catch (error) {
             const taken = `this ${kind} exists already`;
             update({ busy: false, failure: { error: isNew && isConflict(error) ? new ApiError(412, '', taken, [{ path: kind === 'document' ? 'id' : 'name', error: taken }]) : error } });
-            if (!isNew && isConflict(error)) await refresh();
+            if (!isNew && (isConflict(error) || (isMissing(error) && etag !== GONE))) await refresh();
             return undefined;
         }
     };
@@ -86,7 +91,7 @@ export function useEdit({ kind, id, initial, read, write }: Subject): Edit {
         setFailure: failure => update({ failure }),
         setValue: value => (setDraft(value, drafts.get(id)?.etag ?? s.stored!.etag), update({})),
         discard: () => (drafts.delete(id), update({ loads: s.loads + 1, failure: undefined })),
-        rebase: () => void (drafts.has(id) && setDraft(drafts.get(id)!.value, s.stored!.etag)),
+        rebase: () => void (drafts.has(id) && setDraft(drafts.get(id)!.value, s.failure?.isGone ? GONE : s.stored!.etag)),
     };
 }
 
@@ -106,6 +111,8 @@ interface Props { edit: Edit; submit: () => unknown; shown?: (path: string) => b
 /** The error of a form, or both versions after a conflict. shown selects the errors that its fields show. */
 export function EditFailure({ edit, submit, shown }: Props): JSX.Element | null {
     if (!edit.failure) return null;
+    const saveMine = <button type="button" onClick={() => { edit.rebase(); void submit(); }}>Save my version</button>;
+    if (edit.failure.isGone) return <div class="error-box" role="alert" tabIndex={-1}><p>This {edit.kind} was deleted after you opened it.</p><div class="buttons">{saveMine}</div></div>;
     if (!isConflict(edit.failure.error)) return <ErrorBox error={edit.failure.error} shown={shown} />;
     const [theirs, mine] = [edit.stored ?? {}, edit.value!];
     const fields: Difference[] = Object.keys({ ...theirs, ...mine }).filter(name => !name.endsWith('edAt') && jsonText(theirs[name]) !== jsonText(mine[name]))
@@ -115,7 +122,7 @@ export function EditFailure({ edit, submit, shown }: Props): JSX.Element | null 
             <p>This {edit.kind} was changed after you opened it. − marks the current version, and + yours.</p>
             <Differences kind={edit.kind} fields={fields} />
             <div class="buttons">
-                <button type="button" onClick={() => { edit.rebase(); void submit(); }}>Save my version</button>
+                {saveMine}
                 <button type="button" onClick={edit.discard}>Load the current version</button>
             </div>
         </div>

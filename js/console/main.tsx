@@ -81,7 +81,7 @@ function Navigation({ here }: { here: string }) {
     const [open, setOpen] = useState(false);
     useEffect(() => void refreshCluster('nodes=local').catch(() => undefined), []);
     useEffect(followChanges, []);
-    const link = (name: string, text: string) => <li key={name}><a href={`#/${name}`} aria-current={name === here ? 'page' : undefined} onClick={() => setOpen(false)}>{text}</a></li>;
+    const link = (name: string, text: string) => <li key={name}><a href={`#/${name}`} aria-current={name === here ? 'page' : undefined} onClick={() => { setOpen(false); document.querySelector('main')!.focus({ preventScroll: true }); }}>{text}</a></li>;
     return (
         <nav aria-label="Console" class={open ? 'open' : ''}>
             <a class="skip button" href="#/" onClick={e => { e.preventDefault(); document.querySelector('main')!.focus(); }}>Skip to the page</a>

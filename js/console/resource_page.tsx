@@ -49,6 +49,7 @@ export function useResource(kind: Kind, parts: string[], initial: Fields) {
             const fields = inputOf(value);
             // Use PATCH to keep a redacted secret: the patch omits it.
             const usePatch = !isNew && Object.values(fields).includes(REDACTED);
+            if (usePatch && precondition['If-None-Match']) throw new Error(`The secret values were deleted with the ${kind.title}. Type them again.`);
             return call<Fields>(usePatch ? 'PATCH' : 'PUT', path, usePatch ? mergePatch(inputOf(base), fields) : fields, precondition);
         },
     });

@@ -21,8 +21,8 @@ export const StatsSummary = ({ n }: { n: Stats }): JSX.Element => (
         <Metric name="Requests" value={count(n.requests)} />
         {n.responses ? STATUS_CLASSES.filter(c => c.always || n.responses![c.name] > 0).map(c => <Metric name={c.name} value={count(n.responses![c.name])} level={n.responses![c.name] > 0 ? c.level : ''} />)
             : <Metric name="Errors" value={count(n.errors)} level={n.errors > 0 ? 'bad' : ''} />}
-        {!n.responses && <Metric name="Median" value={ms(n.latencyMs.p50)} />}
-        <Metric name="p99" value={ms(n.latencyMs.p99)} />
+        {!n.responses && <Metric name="Median" value={n.requests > 0 ? ms(n.latencyMs.p50) : '–'} />}
+        <Metric name="p99" value={n.requests > 0 ? ms(n.latencyMs.p99) : '–'} />
     </dl>
 );
 

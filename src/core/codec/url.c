@@ -149,6 +149,8 @@ static enum err_code authority_error(struct str authority, struct err *e)
     uint16_t port;
     if (host.len == 0)
         return err_set(e, ERR_INVALID, "host is missing");
+    if (str_ends(authority, STR(" ")))
+        return err_set(e, ERR_INVALID, "remove the space after the address");
     if (host.len < authority.len && url_split_authority(host, &host, &port))
         return err_set(e, ERR_INVALID, "port must be 1 to 65535");
     return err_set(e, ERR_INVALID, "host is not a legal name or address");

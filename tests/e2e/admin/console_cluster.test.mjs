@@ -44,6 +44,7 @@ test('three clicks undo the change that broke a route, and the totals cover all 
     const page = await openConsole(browser, a);
     const total = (name, value) => page.getByRole('region', { name: 'Traffic' }).locator('.facts div').filter({ hasText: new RegExp(`^${name}${value}$`) }).waitFor();
     await total('Requests', sent.length);
+    await page.locator('.partial[title=incomplete]').first().waitFor({ state: 'attached' }); // the nodes' start
     await total('5xx', sentWith((r) => r.status === 502));
     const { latencyMs } = (await a.admin('GET', '/api/v1/traffic')).json.data.total;
     assert.ok(latencyMs.p999 > 0.9 * SLOW_MS, 'the percentile is no average of the nodes');

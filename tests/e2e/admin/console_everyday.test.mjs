@@ -9,8 +9,9 @@ const root = { Authorization: `Basic ${btoa('root:secret')}` };
 const PASSWORD = 'a long password';
 const UPSTREAM = `127.0.0.1:${await freePort()}`;
 const LISTENER_PORT = await freePort();
+const SPARE_PORT = await freePort();
 const sites = { 'http://a.localhost': { upstream: UPSTREAM, '/deny/**': { access: { deny: ['10.0.0.0/8'] } } }, 'http://b.localhost': { '/only/**': { respond: 200 } } };
-const gateway = new Gateway({ workers: 1, sites, proxy: { listener_ports: [String(LISTENER_PORT)] }, admin: { auth_method: 'basic', basic_auth: { users: [{ username: 'root', password: 'secret' }] } } });
+const gateway = new Gateway({ workers: 1, sites, proxy: { listener_ports: [LISTENER_PORT, SPARE_PORT].map(String) }, admin: { auth_method: 'basic', basic_auth: { users: [{ username: 'root', password: 'secret' }] } } });
 let browser, page;
 
 const call = (method, path, body) => gateway.admin(method, `/api/v1/${path}`, body, { headers: root });
@@ -123,6 +124,28 @@ test('every form offers both versions after a conflict', { skip }, async () => {
     await page.getByRole('link', { name: 'Cancel' }).click();
 });
 
+test('every form can save its edit after another client has deleted the resource', { skip }, async () => {
+    for (const form of STORED) {
+        const address = form.address.replace(/[^/]+$/, 'gone');
+        const own = { domain: { patterns: ['gone.localhost'] }, listener: { port: SPARE_PORT }, route: { paths: ['/gone'] } }[form.kind];
+        await api('PUT', address, { ...form.fields, ...own });
+        await open({ ...form, page: address + (form.tab ?? '') });
+        await type(form);
+        await api('DELETE', address);
+        const saveMine = () => page.locator('.error-box', { hasText: 'was deleted after' }).locator('button').dispatchEvent('click');
+        await saveMine();
+        const secret = { secret: '[name=data]', user: '[name=password]' }[form.kind];
+        if (secret) { // the console has never had it
+            await page.locator('.error-box', { hasNotText: 'was deleted after' }).waitFor();
+            assert.equal((await call('GET', address)).status, 404);
+            await page.locator(secret).fill(PASSWORD);
+            await page.locator('button.main').dispatchEvent('click');
+        }
+        await until(`${form.kind} is saved`, async () => form.stored((await api('GET', address)).data) === form.text);
+        await api('DELETE', address);
+    }
+});
+
 test('a document keeps its digits and keys, or is rejected at their place', { skip }, async () => {
     await go('document/default/c/new');
     await page.locator('#id').fill('typed');
@@ -176,6 +199,9 @@ test('a new route joins a site, by keyboard alone, and pages follow the router',
         await page.getByRole('row').filter({ hasText: path }).getByRole('cell', { name: text }).first().waitFor();
     await page.reload();
     await press(page.getByRole('link', { name: 'Skip to the page' }));
+    await page.locator('main:focus').waitFor();
+    await page.getByRole('navigation', { name: 'Console' }).getByRole('link', { name: 'Routes' }).press('Enter');
+    await page.locator('main:focus').waitFor();
     await press(page.getByRole('link', { name: 'New route' }));
     await see("The server's file owns this site");
     await check(page);
@@ -223,7 +249,7 @@ test('no limit drops its period, a refused Undo says why in place, and Load more
     assert.equal(await page.locator('.documents li').count(), documents.length);
 });
 
-test('Send shows the headers of middleware without a route, and follows stripPath', { skip }, async () => {
+test('Send shows the headers of middleware without a route, and follows the route that it gets', { skip }, async () => {
     await go('module/new');
     await page.getByLabel('Template').selectOption('Middleware');
     await page.locator('summary:text-is("Settings")').waitFor();
@@ -241,6 +267,55 @@ test('Send shows the headers of middleware without a route, and follows stripPat
     await page.getByLabel('Request path').fill('/api/users');
     await button('Send').click();
     await see('"url": "/users"');
+
+    const policies = { headers: { response: { set: { 'X-Policy': 'ran' } } }, auth: { key: {}, credentials: 'private' } };
+    await api('PATCH', 'route/default/wrapped', { policies });
+    await button('Send').click();
+    await page.locator('.test-response', { hasText: /cannot run these policies of the route: Authentication.*X-Policy: ran/is }).waitFor();
+    await page.getByLabel('Route', { exact: true }).selectOption('Without a route');
+    await button('Send').click();
+    await see('"url": "/api/users"');
+
+    await api('PUT', 'module/team/inherited', { payloadRaw: 'export const requestModifier = () => {};' });
+    await api('PATCH', 'namespace/team', { modules: ['inherited'] });
+    await go('module/team/inherited');
+    await see('Used by closed');
+    await see(/^Median–$/);
+});
+
+test('a test request on a route gets what a client gets', async () => {
+    const stamp = (name) => `export const requestModifier = (ctx) => {
+        const { headers } = ctx.request();
+        headers.set("X-Seen", (headers.get("X-Seen") ?? "") + "${name}" + (ctx.options.n ?? "") + " ");
+    };`;
+    const reply = (text) => `export const requestHandler = (ctx) => new Response(ctx.request().headers.get("X-Seen") + "${text}");`;
+    const modules = {
+        ...Object.fromEntries(['all', 'skipped', 'log'].map((name) => [name, stamp(name)])),
+        gate: 'export const requestModifier = (ctx) => ctx.request().headers.has("X-Deny") ? new Response("no", { status: 403 }) : true;',
+        reply: reply('stored'),
+    };
+    await api('PUT', 'namespace/run', {});
+    await api('PUT', 'domain/run/d', { patterns: ['run.localhost'] });
+    for (const [name, payloadRaw] of Object.entries(modules)) await api('PUT', `module/run/${name}`, { payloadRaw });
+    await api('PATCH', 'namespace/run', { modules: [{ name: 'all', options: { n: 1 } }, 'skipped'], policies: { cors: { origins: ['https://app.example'] } } });
+    await api('PUT', 'route/run/r', {
+        paths: ['/r/{id}'], methods: ['GET'], guards: ['gate'], skipModules: ['skipped'], modules: [{ name: 'log', options: { n: 2 } }, 'reply'],
+        policies: { headers: { response: { set: { 'X-Policy': 'ran' } } } },
+    });
+    const run = (route, headers, text = 'stored') => call('POST', 'module-run?namespace=run', { route, modules: [{ name: 'reply', payloadRaw: reply(text) }], request: { path: '/r/7', headers } });
+    for (const [more, status] of [[{}, 200], [{ 'X-Deny': '1' }, 403]]) {
+        const headers = { Host: 'run.localhost', Origin: 'https://app.example', ...more };
+        const real = await gateway.proxy('/r/7', { headers });
+        const { data } = (await run('r', headers)).json;
+        assert.deepEqual([real.status, data.status, data.body, data.skippedPolicies], [status, status, real.text, undefined], String(data.log));
+        for (const name of ['X-Policy', 'Access-Control-Allow-Origin']) assert.equal(new Headers(data.headers).get(name), real.headers[name.toLowerCase()], name);
+    }
+
+    await api('PUT', 'secret/run/key', { data: 'k'.repeat(32) });
+    await api('PATCH', 'route/run/r', { policies: { cache: {}, auth: { jwt: { issuer: 'https://id.example', audience: 'a', secret: 'key' } } } });
+    const { data } = (await run('r', {}, 'unsaved')).json;
+    assert.deepEqual([data.body, data.skippedPolicies.sort()], ['all1 log2 unsaved', ['auth', 'cache']]);
+    assert.match((await run('split', {})).text, /expected the name of a route in namespace run/);
 });
 
 test('drafts survive an expiry for the same account, and reach no other', { skip }, async () => {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import test from 'node:test';
 import { Clock } from '../lib/clock.mjs';
+import { settled, TIMEOUT_MS, withServers } from '../lib/cluster.mjs';
 import { until, withGateway } from '../lib/gateway.mjs';
 import { withTeamHosts } from '../lib/teams.mjs';
 
@@ -62,6 +63,34 @@ test('a day of history crosses midnight and marks a restart', async (t) => {
         await count('00:00 1 partial');
     }, { env: clock.env });
 });
+
+test("a node's restart marks the periods that lack its requests", (t) => withServers(async (servers) => {
+    const clock = new Clock();
+    t.after(() => clock.remove());
+    clock.advance(86400 - Math.floor(Date.now() / 1000) % 86400 + 60); // 00:01 UTC
+    const a = await servers.node('a', undefined, {}, { env: clock.env });
+    const b = await servers.node('b', a, {}, { env: clock.env });
+    await settled([a, b]);
+    const known = async (nodes) => (await a.admin('GET', `/api/v1/traffic?minutes=1440&nodes=${nodes}`)).json.data.points
+        .filter((p) => p.requests !== undefined).map((p) => `${p.time.slice(11, 16)} ${p.requests}${p.partial ? ' partial' : ''}`).join(', ');
+    const expect = (nodes, expected) => until(expected, async () => (assert.equal(await known(nodes), expected), true), TIMEOUT_MS);
+    const passPeriod = async () => {
+        for (let i = 0; i < 10; i++) {
+            clock.advance(60);
+            await known('all');
+        }
+    };
+    await passPeriod();
+    for (const node of [a, b, b]) await node.proxy('/', { agent: false });
+    await expect('all', '00:00 0 partial, 00:10 3');
+    await passPeriod();
+    await b.stop();
+    await servers.restart(b);
+    await expect('all', '00:00 0 partial, 00:10 1 partial, 00:20 0 partial');
+    await passPeriod();
+    await expect('all', '00:00 0 partial, 00:10 1 partial, 00:20 0 partial, 00:30 0');
+    await expect('a', '00:00 0 partial, 00:10 1, 00:20 0, 00:30 0');
+}));
 
 test('users see the traffic and the changes of their namespaces', () => withTeamHosts(async (teams) => {
     const traffic = async (who, query = '') => (await teams.ok(who, 'GET', `traffic?${query}`)).data;

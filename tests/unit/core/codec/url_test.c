@@ -87,6 +87,7 @@ static void test_invalid_urls(void **state)
         {TEXT("http://a:0"), "port must be 1 to 65535"},
         {TEXT("http://a:65536"), "port must be 1 to 65535"},
         {TEXT("http://a:x"), "port must be 1 to 65535"},
+        {TEXT("http://a:80 "), "remove the space after the address"},
         {TEXT("http://a:+1"), "port must be 1 to 65535"},
         {TEXT("http://a:000080"), "port must be 1 to 65535"},
         {TEXT("http://[::1]:x"), "port must be 1 to 65535"},
