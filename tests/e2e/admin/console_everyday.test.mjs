@@ -268,10 +268,10 @@ test('Send shows the headers of middleware without a route, and follows the rout
     await button('Send').click();
     await see('"url": "/users"');
 
-    const policies = { headers: { response: { set: { 'X-Policy': 'ran' } } }, auth: { key: {}, credentials: 'private' } };
+    const policies = { headers: { response: { set: { 'X-Policy': 'ran' } } }, cache: {} };
     await api('PATCH', 'route/default/wrapped', { policies });
     await button('Send').click();
-    await page.locator('.test-response', { hasText: /cannot run these policies of the route: Authentication.*X-Policy: ran/is }).waitFor();
+    await page.locator('.test-response', { hasText: /cannot run these policies of the route: Cache.*X-Policy: ran/is }).waitFor();
     await page.getByLabel('Route', { exact: true }).selectOption('Without a route');
     await button('Send').click();
     await see('"url": "/api/users"');
@@ -286,7 +286,7 @@ test('Send shows the headers of middleware without a route, and follows the rout
 test('a test request on a route gets what a client gets', async () => {
     const stamp = (name) => `export const requestModifier = (ctx) => {
         const { headers } = ctx.request();
-        headers.set("X-Seen", (headers.get("X-Seen") ?? "") + "${name}" + (ctx.options.n ?? "") + " ");
+        headers.set("X-Seen", (headers.get("X-Seen") ?? "") + "${name}" + (ctx.options.n ?? "") + ",");
     };`;
     const reply = (text) => `export const requestHandler = (ctx) => new Response(ctx.request().headers.get("X-Seen") + "${text}");`;
     const modules = {
@@ -314,7 +314,7 @@ test('a test request on a route gets what a client gets', async () => {
     await api('PUT', 'secret/run/key', { data: 'k'.repeat(32) });
     await api('PATCH', 'route/run/r', { policies: { cache: {}, auth: { jwt: { issuer: 'https://id.example', audience: 'a', secret: 'key' } } } });
     const { data } = (await run('r', {}, 'unsaved')).json;
-    assert.deepEqual([data.body, data.skippedPolicies.sort()], ['all1 log2 unsaved', ['auth', 'cache']]);
+    assert.deepEqual([data.body, data.skippedPolicies.sort()], ['all1,log2,unsaved', ['auth', 'cache']]);
     assert.match((await run('split', {})).text, /expected the name of a route in namespace run/);
 });
 
