@@ -28,23 +28,33 @@ export function isAbortError(reason: unknown): boolean {
 
 // The abort signal of a client's request, without the cost of an AbortSignal.
 export class ClientSignal implements Signal {
+    declare private ownReason: Error | undefined; // set by abort(), which is rare
+
     // isInherited: a fetch has it from its Request, not from the module. That fetch may be what
     // ctx.waitUntil() waits for, so it is aborted only if there is no such promise.
     constructor(
         private readonly request: RequestState,
         private readonly isInherited = false,
+        private readonly source?: ClientSignal,
     ) {}
 
     inherited(): ClientSignal {
-        return new ClientSignal(this.request, true);
+        return new ClientSignal(this.request, true, this);
     }
 
     get aborted(): boolean {
-        return this.request.abortReason !== undefined && !(this.isInherited && this.request.waitUntils > 0);
+        return this.reason !== undefined && !(this.isInherited && this.request.waitUntils > 0);
     }
 
     get reason(): unknown {
-        return this.request.abortReason;
+        return (this.source ?? this).ownReason ?? this.request.abortReason;
+    }
+
+    // Aborts it although the client stays: nobody waits for the middleware that has it.
+    abort(reason: Error): void {
+        this.ownReason ??= reason;
+        const listeners = this.request.abortListeners;
+        for (const [listener, signal] of listeners ?? []) if (signal.aborted && listeners?.delete(listener) === true) listener();
     }
 
     addEventListener(_type: "abort", listener: () => void): void {

@@ -15,11 +15,11 @@ import { host, Level, Num, Side } from "../host";
 import { ExecutionContext, type Loaded } from "../program_handlers";
 import { requestOf, responseOf } from "../received";
 import type { RejectionArguments } from "../reject";
-import { endedError, keepUntilSettled, lateResult, snapshotRequest } from "../request_end";
+import { endedError, keepUntilSettled, lateResult, snapshotRequest, type ClientSignal } from "../request_end";
 import { Upstream } from "../upstream";
 import { hasBody, ownerOf, peekContent } from "../web/body";
 import { ReceivedBody } from "../web/received_body";
-import { isRequest, type Request } from "../web/request";
+import { givenSignal, isRequest, type Request } from "../web/request";
 import { hasReadHeaders, isResponse, type Response } from "../web/response";
 import { isStream } from "../web/streams";
 import { MiddlewareContext } from "./context";
@@ -208,11 +208,11 @@ export class MiddlewareCall {
         if (this.#phase !== Phase.Upstream) return this.#finish();
         const active = this.state.middleware as MiddlewareCall;
         if (active === this || this.#shared.phase === undefined) {
-            for (let inner = active; inner !== this; inner = inner.#outer as MiddlewareCall) inner.#stop();
+            for (let inner = active; inner !== this; inner = inner.#outer as MiddlewareCall) inner.#cancel();
             return this.#cancelFirst(endedError());
         }
         for (let inner = active; inner !== this; inner = inner.#outer as MiddlewareCall) {
-            inner.#stop();
+            inner.#cancel();
             if (!inner.#return()) return;
         }
         this.#rejectFirst(endedError());
@@ -223,6 +223,14 @@ export class MiddlewareCall {
     #stop(): void {
         this.#phase = Phase.Abandoned;
         this.#rejectFirst(endedError());
+    }
+
+    // An outer layer has stopped waiting. To this one that is a disconnect, as it would be in an inner request.
+    #cancel(): void {
+        this.#stop();
+        if (this.hasEnded) return;
+        snapshotRequest(this.request);
+        (givenSignal(this.request) as ClientSignal).abort(endedError());
     }
 
     // Gives up the layers after the one with that index, and returns that one.

@@ -166,8 +166,10 @@ test('middleware gets the body of the next one decoded, and keeps its own reques
 
 test('middleware stops waiting for the next one through a promise of another request', async () => {
     const outer = middleware(`if (request.url.endsWith("/stop")) return new Response(String(stops.splice(0).map((stop) => stop(new Response("stopped"))).length));
+        request.signal.addEventListener("abort", () => console.warn("outer aborted"));
         return Promise.race([next(request), new Promise((done) => stops.push(done))]);`, 'const stops = [];');
     const inner = middleware(`const action = new URL(request.url).search;
+        request.signal.addEventListener("abort", () => console.warn(request.signal.reason.name + " at " + request.url + "!"));
         if (action === "?before") await new Promise(() => {});
         await next(request);
         console.warn("responded");
@@ -177,7 +179,9 @@ test('middleware stops waiting for the next one through a promise of another req
         const waiting = bench.gateway.proxy(`${path}/${page}`);
         await until('the request waits', async () => isWaiting() && (await bench.gateway.proxy(`${path}/stop`)).text === '1');
         assert.equal((await waiting).text, 'stopped', page);
+        await until(`the signal aborts for ${page}`, () => bench.gateway.log.includes(`AbortError at ${bench.gateway.proxyUrl}${path}/${page}!`));
     }
+    assert.doesNotMatch(bench.gateway.log, /outer aborted/);
     await until('the upstream request is cancelled', () => bench.open.size === 0);
 });
 
