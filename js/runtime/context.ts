@@ -49,7 +49,7 @@ function setFields(fields: Fields, response: WebResponse): void {
 }
 
 // Leaves what is the same as it came.
-function replaceFields(handle: number, { headers, status }: WebResponse): void {
+export function replaceFields(handle: number, { headers, status }: WebResponse): void {
     const fields = new Fields(handle, Side.Upstream);
     const { current, names, entries } = compareWithHost(headers, handle, Side.Upstream);
     for (const name of names) if (name === "set-cookie" || !headers.has(name)) fields.del(name);

@@ -239,6 +239,9 @@ export let editsOf: (headers: Headers) => HeaderEdits;
 // Repeats the edits of received headers on the message that they came from.
 export let sendEdits: (headers: Headers, handle: number, side: Side) => void;
 
+// Returns true if headers are a copy of the received original, and have that header (in lower case) as it came.
+export let keepsReceived: (headers: Headers, original: Headers, name: string) => boolean;
+
 // Removes a header without counting that as an edit; for the runtime only.
 export let dropHeader: (headers: Headers, name: string) => void;
 
@@ -252,7 +255,7 @@ const iterate = pairIterators<string>("Headers");
 
 // Headers of the Fetch standard, with DGate 1's method names beside the standard ones.
 export class Headers {
-    // The headers are those of #text that are not hidden, followed by #entries.
+    // The headers are those of #text that are neither hidden nor written, followed by #entries. So a write never searches #text.
     #text: HeaderText | undefined;
     #hidden: string[] | undefined;
     #entries: Entry[] = [];
@@ -309,6 +312,7 @@ export class Headers {
         linesOf = (headers, name) => (#entries in headers ? headers.#withReceived(headers.#entries).filter((e) => e[0] === name).map((e) => e[1]) : []);
         editsOf = (headers) => ({ written: headers.#written ?? NO_NAMES, isRebuilt: headers.#text === undefined });
         receiverOf = (headers) => (typeof headers === "object" && headers !== null && #text in headers ? (headers.#text?.handle ?? 0) : 0);
+        keepsReceived = (headers, original, name) => #text in headers && original.#text !== undefined && headers.#textFor(name) === original.#text && indexIn(headers.#entries, name) < 0;
         dropHeader = (headers, name) => headers.#remove(name);
         mayHaveUnusualName = (headers) => headers.#text?.hasUnusualName() === true || headers.#entries.some((e) => isUnusual(e[0])) || headers.#written?.some(isUnusual) === true;
         mayHaveCharacter = (headers, character) => character.test(headers.#text?.source ?? "") || headers.#entries.some((e) => character.test(e[1]));
@@ -333,7 +337,7 @@ export class Headers {
 
     #compareEdits(current: HeaderText): Comparison {
         const own = this.#entries;
-        const names = this.#hidden?.filter((key) => current.has(key)) ?? [];
+        const names = this.#overridden().filter((key) => current.has(key));
         const kept: Entry[] = [];
         this.#textFor("set-cookie")?.collect("set-cookie", kept);
         if (kept.length > 0) names.push("set-cookie");
@@ -350,21 +354,27 @@ export class Headers {
             for (const value of this.#cookies()) fields.add(key, value);
             return;
         }
-        const value = this.get(key);
-        if (value === null) fields.del(key);
+        const value = this.#joined(key);
+        if (value === undefined) fields.del(key);
         else fields.set(key, value);
     }
 
     #textFor(key: string): HeaderText | undefined {
-        return isIn(this.#hidden, key) ? undefined : this.#text;
+        return isIn(this.#written, key) || isIn(this.#hidden, key) ? undefined : this.#text;
+    }
+
+    // Returns the names whose entries in #text do not count.
+    #overridden(): readonly string[] {
+        const written = this.#written ?? NO_NAMES;
+        return this.#hidden?.concat(written) ?? written;
     }
 
     // Returns the received entries that are left, followed by own.
     #withReceived(own: readonly Entry[]): readonly Entry[] {
         if (this.#text === undefined) return own;
         const received = this.#text.entries();
-        if (this.#hidden === undefined) return received.concat(own);
-        const hidden = new Set(this.#hidden);
+        if (this.#hidden === undefined && this.#written === undefined) return received.concat(own);
+        const hidden = new Set(this.#overridden());
         return received.filter((e) => !hidden.has(e[0])).concat(own);
     }
 
@@ -406,9 +416,11 @@ export class Headers {
         this.#sorted = undefined;
     }
 
-    #markWritten(key: string): void {
+    #overwrite(key: string): void {
         if (this.#written === undefined) this.#written = [key];
         else if (!isIn(this.#written, key)) this.#written.push(key);
+        if (indexIn(this.#entries, key) >= 0) this.#removeOwn(key);
+        this.#sorted = undefined;
     }
 
     add(name: string, value: unknown): void {
@@ -418,8 +430,7 @@ export class Headers {
     set(name: string, value: unknown): void {
         requireArguments(arguments.length, 2, "set");
         const entry: [string, string] = [headerName(name), headerValue(value)];
-        this.#markWritten(entry[0]);
-        this.#remove(entry[0]);
+        this.#overwrite(entry[0]);
         this.#add(entry);
     }
 
@@ -427,12 +438,16 @@ export class Headers {
         requireArguments(arguments.length, 1, "get");
         if (name === "" && workersMode() !== undefined) return null;
         const key = headerName(name);
+        return this.#joined(key) ?? this.#implied(key) ?? null;
+    }
+
+    #joined(key: string): string | undefined {
         let found = this.#textFor(key)?.get(key);
         for (let i = 0; i < this.#entries.length; i++) {
             const entry = this.#entries[i] as Entry;
             if (entry[0] === key) found = found === undefined ? entry[1] : `${found}, ${entry[1]}`;
         }
-        return found ?? this.#implied(key) ?? null;
+        return found;
     }
 
     has(name: string): boolean {
@@ -445,8 +460,7 @@ export class Headers {
     delete(name: string): void {
         requireArguments(arguments.length, 1, "delete");
         const key = headerName(name);
-        this.#markWritten(key);
-        this.#remove(key);
+        this.#overwrite(key);
         if (this.#text === undefined) return;
         // A plain object that is made from these headers would not know of the deletion (header_spellings.ts).
         const entries = this.#text.hasUnusualName() ? this.#text.entries().concat(this.#entries) : this.#entries;

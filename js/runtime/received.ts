@@ -23,11 +23,16 @@ const requestHeaders = (handle: number): Headers => headersOf(handle, Side.Reque
 export function requestOf(handle: number): Request {
     const method = summaryMethod(handle);
     const hasBody = method !== undefined ? summaryHasBody() : host.number(handle, Num.ContentLength) !== 0;
+    return requestWith(handle, method ?? host.text(handle, Text.Method), hasBody);
+}
+
+// The same for a caller that knows these two.
+export function requestWith(handle: number, method: string, hasBody: boolean): Request {
     return receivedRequest({
         owner: handle,
         signal: new ClientSignal(currentRequest()),
         url: requestUrl,
-        method: method ?? host.text(handle, Text.Method),
+        method,
         headers: requestHeaders,
         content: hasBody ? new ReceivedBody(handle, Side.Request) : null,
     });

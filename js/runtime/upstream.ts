@@ -248,6 +248,11 @@ export class Upstream {
         return u.#isCurrent(stream) && isUntouched(response, stream) && coding === u.headers.get("content-encoding");
     }
 
+    // Returns true if send() has a module's stream to pump.
+    static hasStream(u: Upstream): boolean {
+        return u.#out !== undefined;
+    }
+
     static send(u: Upstream): void {
         const out = u.#out;
         if (out !== undefined) pump(u.#handle, isStream(out) ? (out.getReader() as Source) : nativeSource(out), NativeStream.fixedLengthOf(out));

@@ -2,29 +2,30 @@
 // ends the host's request phase, so that the client's own request goes on. The response phase then resolves it. Further calls
 // are subrequests.
 
-import { afterDrain, drain, settled } from "../budget";
+import { afterDrain, drain, settledUnbound } from "../budget";
 import { send, throwIfAborted } from "../builtins/http";
 import { logLine } from "../console";
-import { Context } from "../context";
-import { currentContext, currentRequest, switchContext, type RequestState } from "../current";
+import { Context, replaceFields } from "../context";
+import { currentContext, currentRequest, switchContext, type AsyncContext, type RequestState } from "../current";
 import { describeAll } from "../error_report";
 import { GatewayError, typeOf } from "../errors";
 import type { AnyFunction } from "../exports";
-import { sendEdits } from "../fields";
+import { keepsReceived, sendEdits } from "../fields";
 import { host, Level, Num, Side } from "../host";
 import { ExecutionContext, type Loaded } from "../program_handlers";
-import { requestOf, responseOf } from "../received";
+import { requestOf, requestWith, responseOf } from "../received";
 import type { RejectionArguments } from "../reject";
 import { endedError, keepUntilSettled, lateResult, snapshotRequest, type ClientSignal } from "../request_end";
 import { Upstream } from "../upstream";
-import { hasBody, ownerOf, peekContent } from "../web/body";
+import { hasBody, ownerOf, peekContent, takeContent } from "../web/body";
 import { ReceivedBody } from "../web/received_body";
-import { givenSignal, isRequest, type Request } from "../web/request";
+import { givenSignal, hasLine, isRequest, type Request } from "../web/request";
 import { hasReadHeaders, isResponse, type Response } from "../web/response";
 import { isStream } from "../web/streams";
 import { MiddlewareContext } from "./context";
 import { noteFurther, notePassed, noteReplaced } from "./further_responses";
 import { handOver, restoreCoding } from "./handed_response";
+import { HostPhase, type Resolvers } from "./host_phase";
 import { applyToClientRequest, BODY_SENT, furtherCall, passedOf, type Passed } from "./passed_request";
 import { targetOf } from "./target";
 
@@ -35,15 +36,11 @@ export interface Layer {
     create(context: Context, outer: MiddlewareCall | undefined): MiddlewareCall;
 }
 
-interface Resolvers<T> {
-    resolve(value: T): void;
-    reject(reason: unknown): void;
-}
-
 // What the layers of one request have in common.
 interface Shared {
     layers: readonly Layer[];
-    phase: Resolvers<Response | undefined> | undefined; // while the host waits for next() or the result
+    readonly method: string;
+    phase: HostPhase | undefined; // while the host waits for next() or the result
     received: Response | undefined; // in the response phase
     further: (Response | undefined)[] | undefined; // the responses of the other calls
     url: string | undefined; // of the last first call; undefined: the request's
@@ -58,8 +55,16 @@ const enum Phase {
     Abandoned, // it has failed, or an outer layer has stopped waiting for it
 }
 
+const enum Outcome {
+    Pending,
+    Returned,
+    Threw,
+}
+
 // The host drops these with the body that they describe, unless a module sets them.
 const BODY_HEADERS = ["accept-ranges", "content-range", "etag", "last-modified"];
+
+const NO_LAYERS: readonly Layer[] = [];
 
 function requireResponse(value: unknown): Response {
     if (isResponse(value) && value.bodyUsed) throw new GatewayError("middleware returned a Response whose body was already read: read response.clone(), or return new Response(body, response)");
@@ -77,6 +82,12 @@ function passesOn(result: Response, response: Response | undefined): boolean {
     return response !== undefined && (response === result || (hasBody(result) && typeof peekContent(result) === "object" && peekContent(response) === peekContent(result)));
 }
 
+// Returns true if result differs from the host's response only in its headers, like new Response(first.body, first).
+function isPlainCopy(result: Response, first: Response): boolean {
+    if (result.status !== first.status || !passesOn(result, first) || result.bodyUsed) return false;
+    return ReceivedBody.untouched(peekContent(result))?.side === Side.Upstream && keepsReceived(result.headers, first.headers, "content-encoding");
+}
+
 export class MiddlewareCall {
     protected readonly state: RequestState = currentRequest(); // its member middleware is the layer that runs
     protected readonly context: Context;
@@ -87,7 +98,8 @@ export class MiddlewareCall {
     readonly #shared: Shared;
     readonly #body: unknown; // the client's; null: none
     #running: Promise<unknown> | undefined; // the middleware's result
-    #outcome: (() => void) | undefined; // acts on that result, once it is there
+    #outcome = Outcome.Pending;
+    #result: unknown; // what it has returned or thrown
     #phase = Phase.Request;
     #isBodySent = false; // by the host, which has not kept it
     #isPlain = false; // the first next() has changed only headers, and has no signal
@@ -98,10 +110,10 @@ export class MiddlewareCall {
     constructor(context: Context, module: Loaded, outer: MiddlewareCall | undefined) {
         this.context = context;
         this.module = module;
-        this.request = requestOf(this.state.handle);
+        this.request = outer === undefined ? requestOf(this.state.handle) : requestWith(this.state.handle, outer.#shared.method, outer.#body !== null);
         this.#outer = outer;
         this.#index = outer === undefined ? 0 : outer.#index + 1;
-        this.#shared = outer === undefined ? { layers: [], phase: undefined, received: undefined, further: undefined, url: undefined, strippedLength: undefined } : outer.#shared;
+        this.#shared = outer === undefined ? { layers: NO_LAYERS, method: this.request.method, phase: undefined, received: undefined, further: undefined, url: undefined, strippedLength: undefined } : outer.#shared;
         this.#body = peekContent(this.request);
     }
 
@@ -110,10 +122,9 @@ export class MiddlewareCall {
         const call = (layers[0] as Layer).create(context, undefined);
         const shared = call.#shared;
         shared.layers = layers;
-        // Promise jobs may end the phase while a layer starts.
-        const phase = new Promise<Response | undefined>((resolve, reject) => (shared.phase = { resolve, reject }));
+        const phase = (shared.phase = new HostPhase());
         call.#start();
-        return shared.phase === undefined && (call.state.middleware as MiddlewareCall).#phase === Phase.Upstream ? undefined : phase;
+        return phase.isLeft ? undefined : phase.wait();
     }
 
     // The response phase. It comes again for the outer layers if an inner one fails.
@@ -128,11 +139,13 @@ export class MiddlewareCall {
             Context.openUpstream(context);
         }
         while (call.#phase === Phase.Abandoned && call.#return()) call = call.#outer as MiddlewareCall;
-        const response = (shared.received = responseOf(state.handle, shared.url ?? call.request.url, Upstream.contentOf(context.upstream() as Upstream)));
-        return new Promise((resolve, reject) => {
-            shared.phase = { resolve, reject };
-            call.#receive(response);
-        });
+        const upstream = context.upstream() as Upstream;
+        const response = (shared.received = responseOf(state.handle, shared.url ?? call.request.url, Upstream.contentOf(upstream)));
+        const phase = (shared.phase = new HostPhase());
+        call.#receive(response);
+        drain();
+        // The first reads of a stream are promise jobs, which must run within this call's limit.
+        return phase.isLeft && !Upstream.hasStream(upstream) ? undefined : phase.wait();
     }
 
     protected makeContext(): ExecutionContext {
@@ -166,21 +179,37 @@ export class MiddlewareCall {
 
     // Makes the result of work that of the middleware.
     protected run(work: () => unknown, ctx?: ExecutionContext): void {
-        this.#outcome = this.#running = undefined;
+        this.#outcome = Outcome.Pending;
+        this.#running = undefined;
         let running: Promise<unknown>;
         try {
             running = Promise.resolve(work());
         } catch (error) {
             running = Promise.reject(error as Error);
         }
-        const onError = (error: unknown): void => {
-            const isUntouched = this.#phase === Phase.Request && !this.#hasFurther && !this.request.bodyUsed && !this.hasEnded;
-            if (ctx === undefined || this.module.isGuard || !ExecutionContext.passesThrough(ctx) || !isUntouched) return this.#onResult(() => this.fail(error));
-            logLine(Level.Error, this.module.name, `${this.label} failed, passing the request through: ${describeAll(error)}`, error);
-            this.run(() => this.next(undefined, undefined));
-        };
-        settled((this.#running = running), (value) => this.#onResult(() => this.conclude(value)), onError);
+        this.#running = settledUnbound(running, (value) => this.#onSettled(Outcome.Returned, value, ctx), (error) => this.#onSettled(Outcome.Threw, error, ctx));
         if (this.#phase === Phase.Upstream) this.#descend();
+    }
+
+    #onSettled(outcome: Outcome, result: unknown, ctx: ExecutionContext | undefined): void {
+        const outer = currentContext();
+        switchContext(this.state);
+        try {
+            if (outcome === Outcome.Threw && ctx !== undefined && this.#mayPassThrough(ctx)) this.#passThrough(result);
+            else this.#onResult(outcome, result);
+        } finally {
+            switchContext(outer);
+        }
+    }
+
+    #mayPassThrough(ctx: ExecutionContext): boolean {
+        const isUntouched = this.#phase === Phase.Request && !this.#hasFurther && !this.request.bodyUsed && !this.hasEnded;
+        return isUntouched && !this.module.isGuard && ExecutionContext.passesThrough(ctx);
+    }
+
+    #passThrough(error: unknown): void {
+        logLine(Level.Error, this.module.name, `${this.label} failed, passing the request through: ${describeAll(error)}`, error);
+        this.run(() => this.next(undefined, undefined));
     }
 
     #nextLayer(): Layer | undefined {
@@ -202,8 +231,9 @@ export class MiddlewareCall {
         }
     }
 
-    #onResult(outcome: () => void): void {
+    #onResult(outcome: Outcome, result: unknown): void {
         this.#outcome = outcome;
+        this.#result = result;
         if (this.#phase === Phase.Abandoned) return;
         if (this.#phase !== Phase.Upstream) return this.#finish();
         const active = this.state.middleware as MiddlewareCall;
@@ -263,7 +293,7 @@ export class MiddlewareCall {
 
     #finish(): void {
         try {
-            if (this.#rejection === undefined) return this.#outcome?.();
+            if (this.#rejection === undefined) return this.#outcome === Outcome.Returned ? this.conclude(this.#result) : this.fail(this.#result);
             this.context.reject(...this.#rejection);
             this.leave();
         } catch (error) {
@@ -285,7 +315,7 @@ export class MiddlewareCall {
         this.#takePhase()?.resolve(undefined);
     }
 
-    #takePhase(): Resolvers<Response | undefined> | undefined {
+    #takePhase(): HostPhase | undefined {
         const { phase } = this.#shared;
         this.#shared.phase = undefined;
         return phase;
@@ -322,7 +352,7 @@ export class MiddlewareCall {
     }
 
     protected get hasResult(): boolean {
-        return this.#outcome !== undefined;
+        return this.#outcome !== Outcome.Pending;
     }
 
     protected get hasEnded(): boolean {
@@ -333,10 +363,15 @@ export class MiddlewareCall {
         return this.#phase === Phase.Request && !this.hasEnded;
     }
 
-    // A queue may call next() while the code of another request runs.
-    protected asOwner<T>(work: () => T): T {
+    // A queue may call next() while the code of another request runs. Returns the context to restore.
+    #becomeOwner(): AsyncContext {
         const outer = currentContext();
         if (outer.request !== this.state) switchContext(this.state);
+        return outer;
+    }
+
+    protected asOwner<T>(work: () => T): T {
+        const outer = this.#becomeOwner();
         try {
             return work();
         } finally {
@@ -345,12 +380,15 @@ export class MiddlewareCall {
     }
 
     protected next(input: unknown, more: unknown): Promise<Response> {
+        const outer = this.#becomeOwner();
         try {
             if (this.#rejection !== undefined) throw new TypeError("next() cannot follow ctx.reject()");
             const isLeft = this.#phase === Phase.Abandoned || (this.#outer !== undefined && this.hasResult);
-            return this.asOwner(() => (this.hasEnded || isLeft ? lateResult() : this.pass(passedOf(input, this.request, targetOf(this.state.handle, more)))));
+            return this.hasEnded || isLeft ? lateResult() : this.pass(passedOf(input, this.request, targetOf(this.state.handle, more)));
         } catch (error) {
             return Promise.reject(error as Error);
+        } finally {
+            switchContext(outer);
         }
     }
 
@@ -364,23 +402,24 @@ export class MiddlewareCall {
         const changesHead = (passed.request.method === "HEAD") !== (this.request.method === "HEAD");
         this.#isBodySent ||= hasClientBody;
         if (!this.mayPassFirst || this.hasResult || leavesBody || changesHead) return this.trackFurther((number) => this.sendFurther(passed, number));
-        const keepsLine = passed.url === undefined || (passed.url === this.request.url && passed.request.method === this.request.method);
-        this.#isPlain = keepsLine && passed.signal === null && (hasClientBody || (passed.body === null && this.#body === null));
-        return this.#passFirst(passed);
+        const newUrl = passed.url === undefined || hasLine(this.request, passed.request.method, passed.url) ? undefined : passed.url;
+        this.#isPlain = newUrl === undefined && passed.signal === null && (hasClientBody || (passed.body === null && this.#body === null));
+        return this.#passFirst(passed, newUrl);
     }
 
     protected stripped(): number {
         return (this.#shared.strippedLength ??= host.number(this.state.handle, Num.StrippedLength));
     }
 
-    #passFirst(passed: Passed): Promise<Response> {
+    // Without newUrl, the method and the URL stay.
+    #passFirst(passed: Passed, newUrl: string | undefined): Promise<Response> {
         this.#phase = Phase.Reading; // also if the host rejects a part, and keeps the others
-        if (passed.url !== undefined) {
-            this.#shared.url = passed.url;
+        if (newUrl !== undefined) {
+            this.#shared.url = newUrl;
             this.stripped();
             for (let outer = this.#outer; outer !== undefined; outer = outer.#outer) void outer.request.url;
         }
-        const reading = applyToClientRequest(this.state.handle, passed, this.request);
+        const reading = applyToClientRequest(this.state.handle, passed, newUrl, this.request);
         return reading === undefined ? this.#proceed(passed) : reading.then(() => this.#proceed(passed));
     }
 
@@ -434,6 +473,10 @@ export class MiddlewareCall {
             if (hasReadHeaders(first)) sendEdits(first.headers, this.state.handle, Side.Upstream);
             else if (this.state.waitUntils > 0) void first.headers; // that work may read them after the host has released them
             return;
+        }
+        if (isPlainCopy(result, first)) {
+            takeContent(result);
+            return void replaceFields(this.state.handle, result);
         }
         void first.headers; // they load lazily, and are about to be replaced
         // As an edit of the first response, it would lose the ETag or Content-Range that both have.

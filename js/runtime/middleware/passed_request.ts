@@ -7,14 +7,14 @@ import { forwardBody, forwardHeaders, forwardLine, GATEWAY_HEADERS, hasOriginOf,
 import { dropOverriddenSpellings } from "../header_spellings";
 import { host, Redirect, Side } from "../host";
 import { ClientSignal } from "../request_end";
-import { takeContent } from "../web/body";
+import { hasBody, takeContent } from "../web/body";
 import { isInstance } from "../web/load";
-import { givenSignal, hasReadHeaders, requestIn, type Request, type Signal } from "../web/request";
+import { givenSignal, hasReadHeaders, isRequest, requestIn, type Request, type Signal } from "../web/request";
 import { partOf } from "../web/url_parts";
 import type { Target } from "./target";
 
 export interface Passed {
-    readonly request: Pick<Request, "method" | "headers">;
+    readonly request: Request | Call;
     readonly url: string | undefined; // undefined: the incoming request's
     readonly body: Call["body"];
     readonly signal: Signal | null;
@@ -46,15 +46,15 @@ export function passedOf(input: unknown, incoming: Request, target?: Target): Pa
 }
 
 function headersToSend(handle: number, request: Passed["request"]): Headers {
-    const headers = new Headers(request.headers);
+    const headers = isRequest(request) ? new Headers(request.headers) : request.headers; // a Call has its own copy
     dropOverriddenSpellings(headers, handle);
     return headers;
 }
 
 // Makes it the client's request. Returns a promise if the body must be read first.
-export function applyToClientRequest(handle: number, { request, url, body, target }: Passed, incoming: Request): Promise<void> | undefined {
+export function applyToClientRequest(handle: number, { request, body, target }: Passed, newUrl: string | undefined, incoming: Request): Promise<void> | undefined {
     if (target !== undefined) host.chooseTarget(handle, target.service, target.url);
-    if (url !== undefined) forwardLine(handle, request.method, url);
+    if (newUrl !== undefined) forwardLine(handle, request.method, newUrl);
     if (request === incoming) {
         if (hasReadHeaders(incoming)) sendEdits(request.headers, handle, Side.Request);
         return body === null ? undefined : forwardBody(handle, body);
@@ -63,7 +63,7 @@ export function applyToClientRequest(handle: number, { request, url, body, targe
     const headers = headersToSend(handle, request);
     forwardHeaders(handle, headers);
     for (const name of editsOf(headers).written) if (GATEWAY_HEADERS.test(name) && !headers.has(name)) new Fields(handle, Side.Request).del(name);
-    return forwardBody(handle, body);
+    return body === null && !hasBody(incoming) ? undefined : forwardBody(handle, body);
 }
 
 // Describes it as a subrequest.

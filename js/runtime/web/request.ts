@@ -105,6 +105,9 @@ export function receivedRequest(parts: Received): Request {
 // Whether somebody has looked at the headers of a received request, and may have changed them.
 export let hasReadHeaders: (request: Request) => boolean;
 
+// Returns true if it has that method and URL, and the URL was read. It ignores properties that a module has defined on it.
+export let hasLine: (request: Request, method: string, url: string) => boolean;
+
 // Untracked code may read its own Request in the context of another request.
 function requireReadable(request: Request): void {
     const owner = ownerOf(request);
@@ -155,6 +158,7 @@ export class Request extends Body {
     static {
         isRequest = (value): value is Request => typeof value === "object" && value !== null && #url in value;
         givenSignal = (request) => request.#given;
+        hasLine = (request, method, url) => request.#url === url && request.#method === method;
         hasReadHeaders = (request) => typeof request.#headers !== "function";
     }
 

@@ -4,7 +4,6 @@
 #include "script/host/host_headers.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "core/base/mem.h"
 #include "script/host/body_headers.h"
@@ -16,7 +15,7 @@
 #include "script/vm/vm_state.h"
 
 enum { NAME_MAX_BYTES = 256, VALUE_MAX_BYTES = 64 * 1024 };
-enum { ALL_MAX_BYTES = 512 * 1024 * 1024 }; /* above the largest limits.module_request_memory */
+enum { USUAL_TEXT_BYTES = 4096 }; /* fieldText() builds that much on the stack */
 
 /* Common arguments of a call: the run, the headers of the requested side, and the name. */
 struct header_args {
@@ -190,48 +189,49 @@ static JSValueRef list_names(HOST_PARAMETERS)
     return v;
 }
 
-static bool add_line(struct buf *b, struct str name, struct str value)
+static size_t size_of_lines(const struct http_headers *headers)
 {
-    char *at = buf_reserve(b, name.len + value.len + 2);
-    if (at == NULL)
-        return false;
-    for (size_t i = 0; i < name.len; i++)
-        *at++ = str_lower(name.p[i]);
-    *at++ = ':';
-    if (value.len > 0)
-        memcpy(at, value.p, value.len);
-    at[value.len] = '\n';
-    buf_added(b, name.len + value.len + 2);
-    return true;
+    size_t size = 1;
+    for (uint32_t i = 0; i < headers->n; i++)
+        size += headers->v[i].name.len + headers->v[i].value.len + 2;
+    return size;
 }
 
-/* Adds the lines of Host and Content-Length, which the message has outside its headers. */
-static bool add_implied_lines(struct buf *b, struct script_exchange *x, int side)
+/* Writes a line break and the lines, and returns their end. */
+static char *write_lines(char *at, const struct http_headers *headers)
+{
+    *at++ = '\n';
+    for (uint32_t i = 0; i < headers->n; i++) {
+        const struct http_header f = headers->v[i];
+        for (size_t j = 0; j < f.name.len; j++)
+            *at++ = str_lower(f.name.p[j]);
+        *at++ = ':';
+        (void)str_copy_to(&at, f.value);
+        *at++ = '\n';
+    }
+    return at;
+}
+
+static JSValueRef make_text(JSContextRef ctx, struct script_exchange *x, int side)
 {
     const struct http_headers *headers = headers_of(x, side);
     const int64_t length = length_of(x, side);
-    if (side == HOST_MESSAGE_REQUEST && http_head_find(headers, HTTP_HEADER_HOST) == NULL &&
-        !add_line(b, STR("host"), x->host))
-        return false;
-    if (length < 0 || http_head_find(headers, HTTP_HEADER_CONTENT_LENGTH) != NULL)
-        return true;
     char digits[STR_DIGITS_MAX];
-    return add_line(b, STR("content-length"), str_from_u64((uint64_t)length, digits));
-}
-
-static JSValueRef make_text(JSContextRef ctx, struct script_exchange *x, int side,
-                            JSValueRef *exception)
-{
-    const struct http_headers *headers = headers_of(x, side);
-    struct buf text;
-    buf_init(&text, ALL_MAX_BYTES);
-    bool fits = buf_add(&text, STR("\n"));
-    for (uint32_t i = 0; fits && i < headers->n; i++)
-        fits = add_line(&text, headers->v[i].name, headers->v[i].value);
-    fits = fits && buf_add(&text, STR("\n")) && add_implied_lines(&text, x, side);
-    const JSValueRef v = fits ? jsvalue_latin1(ctx, buf_str(&text))
-                              : jsvalue_throw(ctx, exception, HOST_HEADERS_TOO_LARGE);
-    buf_finish(&text);
+    struct http_header outside[2];
+    struct http_headers implied = {.v = outside, .cap = ARRAY_LEN(outside)};
+    if (side == HOST_MESSAGE_REQUEST && http_head_find(headers, HTTP_HEADER_HOST) == NULL)
+        outside[implied.n++] = (struct http_header){.name = STR("host"), .value = x->host};
+    if (length >= 0 && http_head_find(headers, HTTP_HEADER_CONTENT_LENGTH) == NULL) {
+        outside[implied.n++] = (struct http_header){
+            .name = STR("content-length"), .value = str_from_u64((uint64_t)length, digits)};
+    }
+    char usual[USUAL_TEXT_BYTES];
+    const size_t size = size_of_lines(headers) + size_of_lines(&implied);
+    char *large = size > sizeof(usual) ? mem_alloc(size) : NULL;
+    char *text = large != NULL ? large : usual;
+    const char *end = write_lines(write_lines(text, headers), &implied);
+    const JSValueRef v = jsvalue_latin1(ctx, (struct str){text, (size_t)(end - text)});
+    free(large);
     return v;
 }
 
@@ -241,7 +241,7 @@ static JSValueRef as_text(HOST_PARAMETERS)
 {
     const int side = (int)host_number(ctx, argc, argv, 1);
     const struct script_run *r = host_run(ctx, argc, argv, exception);
-    return r != NULL ? make_text(ctx, r->x, side, exception) : JSValueMakeUndefined(ctx);
+    return r != NULL ? make_text(ctx, r->x, side) : JSValueMakeUndefined(ctx);
 }
 
 bool host_headers_set(struct script_exchange *x, int side, struct str name, struct str value)

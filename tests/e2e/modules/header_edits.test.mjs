@@ -140,6 +140,24 @@ test('received headers read like built ones, and their copies lack Host and Cont
     }
 });
 
+test('received headers of any size stay readable after their request', async () => {
+    await gateway.module('keeper', `import { middleware } from "dgate";
+        let kept;
+        export default middleware(async (request, next) => {
+            if (kept) return Response.json(kept.splice(0).map((h) => [h.get("A"), h.get("X-Set")]));
+            request.headers.set("X-Set", "request");
+            const response = await next(request);
+            response.headers.set("X-Set", "response");
+            kept = [request.headers, response.headers];
+            return response;
+        });`);
+    await gateway.put('route', { name: 'keeper', paths: ['/keeper'], methods: ['*'], service: 'up', modules: ['keeper'] });
+    const large = 'v'.repeat(5000);
+    reply = { status: 200, headers: [['A', 'small']] };
+    assert.equal((await gateway.proxy('/keeper', { headers: { A: large } })).headers['x-set'], 'response');
+    assert.deepEqual((await gateway.proxy('/keeper')).json, [[large, 'request'], ['small', 'response']]);
+});
+
 test('a header or query from middleware selects a guard as soon as a route has conditions', async () => {
     await gateway.module('staff', `import { middleware } from "dgate";
         export default middleware((request, next) => { request.headers.set("X-Staff", "1"); return next("/staff?all=1"); });`);
