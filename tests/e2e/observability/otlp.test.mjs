@@ -221,14 +221,15 @@ test('the log says why an export fails', async () => {
     }
 });
 
-test('headers that would misdescribe an export are ignored, with a warning', async () => {
-    const fixed = { 'Content-Type': 'application/x-protobuf', 'content-encoding': 'gzip', Host: 'other.test' };
-    await withTraces({ headers: { ...fixed, 'X-Key': 'k' } }, async (gateway, collector) => {
+test('headers that would misdescribe an export are rejected, and the right type is accepted', async () => {
+    const wrong = { 'Content-Type': 'application/x-protobuf', 'content-encoding': 'gzip', Host: 'other.test' };
+    await assert.rejects(withTraces({ headers: wrong }, () => {}), ({ message }) =>
+        Object.keys(wrong).every((name) => message.includes(`otlp.headers: remove ${name}: `)));
+    await withTraces({ headers: { 'Content-Type': 'application/json', 'X-Key': 'k' } }, async (gateway, collector) => {
         await gateway.proxy('/');
         await spansOf(collector, 2);
         const [{ headers }] = collector.exports;
-        assert.deepEqual([headers['content-encoding'], headers['x-key']], [undefined, 'k']);
-        for (const name of Object.keys(fixed)) await gateway.logged(`${name} is ignored`);
+        assert.deepEqual([headers['content-type'], headers['x-key']], ['application/json', 'k']);
     });
 });
 
