@@ -51,6 +51,7 @@ export const CHANGES = {
         caller.key = lasting;
         await world.revokeKey(credential);
     }],
+    replaceDeclaredSecret: [1, (r, world) => world.putDeclaredSecret(r)],
     replaceSiteKeys: [1, (r, world) => world.applySite()],
     // Only the gateway closes these sockets. Other changes go on meanwhile.
     revokeStreams: [2, async (r, world) => {

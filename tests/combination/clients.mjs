@@ -8,8 +8,8 @@ import net from 'node:net';
 import tls from 'node:tls';
 import { WebSocket } from 'ws';
 import * as http3 from '../http3/client.mjs';
-import { FEATURES, GUARDS } from './features.mjs';
-import { RANGE, checkExchange } from './invariants.mjs';
+import { FEATURES, GUARDS, RANGE } from './features.mjs';
+import { checkExchange } from './invariants.mjs';
 import { count, fault } from './ledger.mjs';
 import { SIZES, content, dribble, ignore } from './random.mjs';
 

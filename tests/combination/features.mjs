@@ -7,6 +7,7 @@
 //   convert(route)              returns the route to store in its place, once all features are added
 //   fits(slot, target)          whether it can go there; default: everywhere
 //   aloneOn                     the slot on which it is tried alone, if it does not fit the usual one
+//   aloneWith                   the target with which it is tried alone, if a service shows no effect
 //   excludes                    the features that the manual says it cannot be combined with
 //   request(request, r, world)  adapts the requests to a route that has it
 //   sign(request, r, world)     the same, once the request has its body
@@ -29,6 +30,8 @@ export const ACCESS_TOKEN = 'token-of-the-gateway';
 export const NAMED_HOST = 'named.test';
 export const SECOND_HOST = 'second.test';
 export const FIXED = { status: 203, text: 'fixed' };
+export const RANGE = { header: 'bytes=3-600', start: 3, end: 601 };
+export const SITE_TAG = 'from-site:files.test';
 
 const LLM_TARGETS = [(target) => target, (target) => ({ ...target, weight: 1, firstEventSeconds: 1 }), (target) => ({ ...target, header: target.secret && 'api-key', firstEventSeconds: 10 })];
 
@@ -84,6 +87,11 @@ export const TARGETS = {
     },
     ...Object.fromEntries(Object.keys(HANDLERS).map((name) => [name, { weight: 2, add: (route) => route.modules.push(name) }])),
     respond: { weight: 1, add: policy('respond', { ...FIXED, afterValidation: true }), acted: ({ response }) => response.status === FIXED.status },
+    folder: {
+        weight: 2,
+        add: policy('static', (r, world) => ({ root: world.files, sendfile: r.odds(0.5) })),
+        acted: hasHeader('last-modified'),
+    },
     redirect: {
         weight: 1,
         fits: (slot) => !slot.guarded, // it responds before authentication
@@ -207,6 +215,37 @@ const MODULE_ROWS = {
     middleware: { ...rejectsBy('x-stop'), rare: false, excludes: ['llm', 'mcpServer', 'module watchEvents'], acted: hasHeader('x-middleware') },
     wraps: { rare: false, acted: hasHeader('x-wrapped') },
     context: { ...rejectsBy('x-refuse'), acted: hasHeader('x-remaining') },
+    around: { rare: false, aloneWith: 'respond', acted: ({ request, response }) => response.headers['x-around'] === request.id && !('x-seen' in response.headers) },
+    readRange: {
+        rare: false,
+        aloneWith: 'folder',
+        request(request, r) {
+            if (request.method === 'GET' && r.odds(0.7)) request.headers.range = RANGE.header;
+        },
+        acted: ({ request, response }) => 'range' in request.headers && response.status === 200 && response.headers['accept-ranges'] === 'bytes',
+        check({ request, route, response }) {
+            if (response.headers['x-read-range']) fault('a client gets a range that middleware has read', { request, route });
+        },
+    },
+    editEvents: {
+        excludes: ['llm', 'mcpServer', 'module watchEvents'],
+        request(request, r) {
+            if (!request.json && r.odds(0.6)) request.file = request.file.replace(/^k\d/, 'events');
+        },
+        acted: ({ response }) => response.headers['x-events'] === 'edited' && response.body.length > 0,
+    },
+    siteFile: {
+        fits: (slot) => !slot.onListeners, // like the other path
+        excludes: ['sites'],
+        convert: (route) => ({ ...route, tags: [...route.tags, SITE_TAG] }),
+        acted: hasHeader('x-one-instance'),
+    },
+    declaredSecret: {
+        acted: hasHeader('x-declared'),
+        check({ request, response }) {
+            if (response.headers['x-declared'] === 'missing') fault('a declared secret loses its value', request);
+        },
+    },
     returnError: rejectsBy('x-deny'),
     longNumbers: {
         check({ request, response }) {

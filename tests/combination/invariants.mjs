@@ -1,16 +1,15 @@
 // What must hold for every exchange, whatever the features of its route.
 //
-// No feature changes a body, so the file NAME always has content(NAME). The header X-Id is
+// The file NAME has content(NAME), without EVENT_COST if X-Events says "edited". The header X-Id is
 // "SERIAL.CALLER", with the caller "none" if the request has no valid credential. A guarded route
 // names its caller in X-Guarded to the client, and in X-Who to the upstream unless that is UNNAMED.
 import { posix } from 'node:path';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
-import { ACCESS_TOKEN, FIXED, PROVIDER_KEY, SIGNING_KEY, UPSTREAM_KEY } from './features.mjs';
+import { ACCESS_TOKEN, FIXED, PROVIDER_KEY, RANGE, SIGNING_KEY, UPSTREAM_KEY } from './features.mjs';
 import { fault } from './ledger.mjs';
-import { content } from './random.mjs';
+import { EVENT_COST, content } from './random.mjs';
 import { slotNamed } from './slots.mjs';
 
-export const RANGE = { header: 'bytes=3-600', start: 3, end: 601 };
 export const UNNAMED = 'unnamed';
 
 const DECODERS = { gzip: gunzipSync, br: brotliDecompressSync };
@@ -81,6 +80,7 @@ export function checkExchange({ request, route, outcome, response }) {
         return broken('a body cannot be decoded');
     }
     if (request.json) return;
-    const whole = status === FIXED.status ? Buffer.from(FIXED.text) : content(request.file);
+    let whole = status === FIXED.status ? Buffer.from(FIXED.text) : content(request.file);
+    if (headers['x-events'] === 'edited') whole = Buffer.from(whole.toString().replaceAll(EVENT_COST, ''));
     if (!response.body.equals(status === 206 ? whole.subarray(RANGE.start, RANGE.end) : whole)) broken('a client gets a wrong body that looks whole');
 }

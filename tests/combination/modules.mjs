@@ -1,4 +1,4 @@
-// The modules of the combination test. None changes a body. next() is the same file on another route.
+// The modules of the combination test. Only editEvents changes a body. next() is the same file on another route.
 import { withWasm } from '../e2e/lib/wasm.mjs';
 import { NUMBERED, SERVICES } from './slots.mjs';
 
@@ -209,6 +209,36 @@ export const FILTERS = {
         void nap().then(() => tasks.splice(0).forEach((task) => task()));
         return new Promise((done) => tasks.push(() => done(proceed(q))));
     });`,
+    around: `export function requestModifier(c) { c.set("around", c.request().headers.get("x-id")); }
+        export async function responseModifier(c) { await nap(); c.upstream().headers.set("x-around", c.get("around") ?? ""); }`,
+    // The request starts over without its range, so no client gets this copy.
+    readRange: `import { middleware } from "dgate";
+    export default middleware(async (q, proceed) => {
+        const r = await proceed(q);
+        if (r.status !== 206 || q.method !== "GET") return r;
+        const copy = new Response(await r.arrayBuffer(), r);
+        copy.headers.set("x-read-range", "1");
+        return copy;
+    });`,
+    editEvents: `import { editJson } from "dgate";
+    export async function responseModifier(c) {
+        const u = c.upstream();
+        if (u.headers.get("x-events") !== "whole") return;
+        await editJson(u, { remove: ["usage.cost"] });
+        u.headers.set("x-events", "edited");
+    }`,
+    // It asks another path of its site, which sees the mark only if both have one instance.
+    siteFile: `const marks = new Set();
+        export async function requestModifier(c) {
+            const asked = c.request().headers.get("x-mark"), mark = crypto.randomUUID();
+            if (asked) return new Response(String(marks.has(asked)));
+            marks.add(mark);
+            const known = await c.fetchRoute("/other-path", { headers: { "x-mark": mark } }).then((r) => r.text()).catch(() => "");
+            marks.delete(mark);
+            if (known === "true") c.response().headers.set("x-one-instance", "1");
+        }`,
+    declaredSecret: `import { getSecret } from "dgate/state";
+        export function requestModifier(c) { c.response().headers.set("x-declared", getSecret("DECLARED") ? "present" : "missing"); }`,
     returnError: 'export const requestModifier = (c) => (c.request().headers.has("x-deny") ? new Error("planned") : undefined);',
     // All callers store their name under one URL.
     cacheByCaller: `export async function requestModifier(c) {

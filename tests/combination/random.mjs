@@ -17,9 +17,14 @@ export function random(stream) {
 // Around the sizes at which the gateway changes its way of buffering.
 export const SIZES = [0, 1, 700, 700, 700, 5000, 5000, 5000, 16384, 65536, 70000, 140000, 600000];
 
-// The body that belongs to a name such as "k1_5000.txt". It is also a valid event stream.
+export const isEvents = (name) => name.startsWith('events_');
+export const EVENT_COST = '"cost":0.50,';
+
+// The body that belongs to a name such as "k1_5000.txt". It is also a valid event stream, but its last
+// event is whole only under a name such as "events_5000.txt".
 export function content(name) {
     const size = Number(/_(\d+)/.exec(name)?.[1] ?? 0);
+    if (isEvents(name)) return Buffer.from(`data: {"usage":{${EVENT_COST}"of":"${name.padEnd(600)}"}}\n\n`.repeat(Math.ceil(size / 640)));
     return Buffer.alloc(size, `data: {"usage":{"of":"${name}"}}${' '.repeat(600)}\n\n`);
 }
 

@@ -49,7 +49,7 @@ async function tryEachFeature() {
         const isGuard = name in GUARDS;
         const isService = name in SERVICE_OPTIONS;
         const slot = SLOTS.find(({ target }) => target === name) ?? slotNamed(FEATURES[name].aloneOn ?? (isGuard ? 'r2' : 'r1'));
-        const features = name in TARGETS ? [name] : ['service', ...(isService ? [] : [name])];
+        const features = name in TARGETS ? [name] : [FEATURES[name].aloneWith ?? 'service', ...(isService ? [] : [name])];
         if (slot.guarded && !isGuard) features.push('auth.key');
         if (isService) await world.putService(r, 's0', [name]);
         await world.putRoute(r, slot, features, isService ? { service: 's0' } : {});

@@ -10,7 +10,7 @@ import { gzipSync } from 'node:zlib';
 import { WebSocketServer } from 'ws';
 import { ACCESS_TOKEN, PROVIDER_KEY } from './features.mjs';
 import { checkUpstreamBody, checkUpstreamRequest, senderOf } from './invariants.mjs';
-import { SIZES, content, dribble, ignore, random } from './random.mjs';
+import { SIZES, content, dribble, ignore, isEvents, random } from './random.mjs';
 
 const HOST = '127.0.0.1';
 const MIRRORED_MAX = 10000;
@@ -126,7 +126,8 @@ export class Upstreams {
         const type = req.headers['content-type'];
         const owner = senderOf(req);
         return {
-            'content-type': /grpc/.test(type) ? type : this.#odds(0.3) ? 'text/event-stream' : 'text/plain',
+            'content-type': /grpc/.test(type) ? type : isEvents(file) || this.#odds(0.3) ? 'text/event-stream' : 'text/plain',
+            ...(isEvents(file) && !/grpc/.test(type) && { 'x-events': 'whole' }),
             etag: `"${file}"`,
             'x-id': req.headers['x-id'] ?? '',
             ...(req.headers['x-name-file'] && { 'x-accel-redirect': `/files/${file}` }),

@@ -7,7 +7,7 @@ import { TestCa } from '../e2e/lib/certificates.mjs';
 import { Gateway, freePort, request, temporaryDirectory } from '../e2e/lib/gateway.mjs';
 import { writeDatabases } from '../e2e/lib/geoip.mjs';
 import { MockProvider, logIn } from '../e2e/lib/mock_provider.mjs';
-import { FEATURES, GUARDS, NAMED_HOST, PROVIDER_KEY, ROUTE_OPTIONS, SECOND_HOST, SERVICE_OPTIONS, TARGETS, UPSTREAM_KEY, expand } from './features.mjs';
+import { FEATURES, GUARDS, NAMED_HOST, PROVIDER_KEY, ROUTE_OPTIONS, SECOND_HOST, SERVICE_OPTIONS, SITE_TAG, TARGETS, UPSTREAM_KEY, expand } from './features.mjs';
 import { UNNAMED } from './invariants.mjs';
 import { count, fault } from './ledger.mjs';
 import { MODULES, prelude } from './modules.mjs';
@@ -95,6 +95,7 @@ export class World {
                 access_log: 'json',
                 access_log_file: this.accessLog,
             },
+            secrets: [{ name: 'DECLARED' }],
             // Old workers and idle connections must be gone soon after the load ends.
             limits: { upstream_keepalive_ms: 1000, drain_timeout_ms: 5000 },
         };
@@ -122,12 +123,14 @@ export class World {
         await this.put('secret/provider-key', { data: PROVIDER_KEY });
         await this.put('secret/aws', { data: 'id:key' });
         await this.put('secret/upstream-key', { data: UPSTREAM_KEY });
+        await this.putDeclaredSecret(r);
         for (const name of ['provider', 'mirror']) await this.put(`service/${name}`, { urls: [this.upstreams[name]], failTimeout: '300ms' });
         await this.put('service/unhealthy', { urls: [this.upstreams.dead], healthPath: '/', healthInterval: '200ms' });
         await this.put('service/chunked', { urls: [this.upstreams.http, this.upstreams.h2c], buffering: 'chunked', failTimeout: '300ms' });
         for (const name of SERVICES) await this.putService(r, name, []);
         await this.put('route/target', { paths: ['~/target(?!)'], backends: SERVICES.map((service) => ({ service })), retryOn: [503] });
         for (const name of Object.keys(MODULES)) await this.putModule(r, name);
+        await this.put('route/other-path', { paths: ['/other-path'], modules: ['siteFile'], policies: { respond: { status: 400 } }, tags: [SITE_TAG, 'public'] });
         for (const name of ['http', 'https']) await this.putListener(r, name);
         const { cert, key } = this.certificate;
         await this.put('listener/named', { port: this.ports.https, protocol: 'https', hosts: [NAMED_HOST], anySni: true, cert, key, namespaces: ['default'], trustedProxies: ['127.0.0.1'] });
@@ -253,7 +256,12 @@ export class World {
     // The comment makes it a new version.
     putModule(r, name, source = MODULES[name], fields = {}) {
         if (source === MODULES.worker) fields = { workersMode: true, bindings: { KV: { kv: 'seen' }, SELF: { service: 'worker' } }, ...fields };
+        if (source === MODULES.siteFile) fields = { scope: 'route', tags: [`${name === 'canary' ? 'named' : 'site'}-file:site.js`], ...fields };
         return this.put(`module/${name}`, { moduleType: 'javascript', background: name === 'socket' || r.odds(0.2), scope: name === 'shared' || name === 'socket' ? 'namespace' : r.pick(['route', 'namespace']), payloadRaw: `${prelude(this.upstreams.http, this.upstreams.echoPort)}\n// ${r.below(1e9)}\n${source}`, ...fields });
+    }
+
+    putDeclaredSecret(r) {
+        return this.put('secret/DECLARED', { data: `${UPSTREAM_KEY}-${r.below(1e9)}` });
     }
 
     putNamespace(policies = {}, modules = []) {
