@@ -15,6 +15,7 @@ import { runPolicyHandler } from "./policy_handlers";
 import type { RouteModules } from "./route_modules";
 import { requireResponse } from "./program_handlers";
 import { RejectionError } from "./reject";
+import { foreignAbortHint } from "./request_end";
 import { runDnsProvider, runScheduled } from "./scheduled";
 import { ScriptContext } from "./script_context";
 import { Upstream } from "./upstream";
@@ -223,7 +224,7 @@ class Call {
     private fail(error: unknown): void {
         if (RejectionError.is(error) && this.isOn() && !Context.hasResponded(this.ctx) && !Context.isRetrying(this.ctx))
             return this.finish(this.ctx.reject(error.status, error.code, error.message));
-        host.done(this.handle, this.call, Outcome.Threw, describe(error), describeUncaught(error));
+        host.done(this.handle, this.call, Outcome.Threw, describe(error), describeUncaught(error) + foreignAbortHint(error, this.handle));
     }
 
     private finish(value: unknown): void {
@@ -378,11 +379,11 @@ export function run(
         Object.defineProperty(error, "code", { value: host.errorCode(handle), writable: true, configurable: true });
         Context.discardResponse(ctx); // what a function made before it failed
     }
+    let i = 0;
     try {
         Context.handOverRequest(ctx);
         if (kind === Kind.ResponseModifier) chain = Context.takePassed(ctx) ?? chain;
         let value: unknown;
-        let i = 0;
         while (i < chain.length) {
             if (i > 0) handOver(kind, ctx, chain[i] as Link);
             const { call: callLink } = chain[i++] as Link; // this is not for modules
@@ -404,6 +405,11 @@ export function run(
         drain();
         return resultText(kind, ctx, value, chain[i - 1]) ?? Outcome.Done;
     } catch (failure) {
+        if (RejectionError.is(failure)) {
+            const waiting = new Call(handle, call, kind, chain, ctx, error, i);
+            waiting.wait(Promise.reject(failure));
+            return park(waiting);
+        }
         host.done(handle, call, Outcome.Threw, describe(failure), describeUncaught(failure));
         return Outcome.Threw;
     }

@@ -30,7 +30,7 @@ export class RequestState implements AsyncContext {
     declare call: Promise<unknown> | undefined; // the promise that the running call waits for
     declare received: Request | undefined; // given to an application
     declare middleware: MiddlewareCall | undefined; // the layer that runs
-    declare untrustedHost: string | undefined; // see own_origin.ts; "": none
+    declare untrustedHosts: string[] | undefined; // see own_origin.ts
     declare waitUntils: number; // unsettled promises of ctx.waitUntil()
     declare abortReason: Error | undefined; // set when the client disconnects
     declare abortListeners: Map<() => void, { readonly aborted: boolean }> | undefined;
@@ -46,7 +46,7 @@ export class RequestState implements AsyncContext {
         this.waiting = undefined;
         this.call = undefined;
         this.received = undefined;
-        this.untrustedHost = undefined;
+        this.untrustedHosts = undefined;
         this.middleware = undefined;
         this.waitUntils = 0;
         this.abortReason = undefined;

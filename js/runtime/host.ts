@@ -226,6 +226,7 @@ export interface Host {
 
     // undefined: the upstream's response cannot have a body.
     bodyBytes(handle: number, side: Side): ArrayBuffer | undefined;
+    bodyText(handle: number, side: Side.Request, ticket?: 0): JsonSource | undefined | null; // null: see requireDecoded()
     bodyText(handle: number, side: Side): string | undefined;
     // For parseBody(). false: wait for the ticket, and call it again with -1. A ticket of 0 throws instead.
     bodyText(handle: number, side: Side, ticket: number): JsonSource | undefined | false;
@@ -324,7 +325,7 @@ export interface Host {
     checkTarget(handle: number, service: string | undefined, url: string | undefined): string | undefined; // why next() cannot go there
     chooseTarget(handle: number, service: string | undefined, url: string | undefined): void;
     setCaller(handle: number, identity: string): void;
-    untrustedOrigin(handle: number): string; // "": that of the request is trusted
+    untrustedOrigin(handle: number): string; // separated by spaces; "": those of the request are trusted
     chooseContinuation(handle: number, position: number): void;
     markPartial(handle: number, isUsed: boolean): void;
     describeRoute(handle: number, name: string): string; // JSON
@@ -415,7 +416,7 @@ export interface Host {
     jsonWrite(handle: number, id: number, text: Uint8Array, node: number, printed: string): ArrayBuffer | number;
     jsonClose(handle: number, id: number): void;
     jsonAllow(bytes: number): void;
-    isOwnError(handle: number): boolean;
+    isOwnError(handle: number, position: number): boolean; // 0: of the first call
     charsetOpen(name: string, fatal: boolean): object;
     charsetDecode(converter: object, bytes: Uint8Array, isLast: boolean): string | undefined;
     convertDomain(name: string, toUnicode: boolean): string | undefined; // undefined: invalid

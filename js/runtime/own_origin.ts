@@ -7,8 +7,7 @@ import { parse } from "./web/url_parse";
 import { partOf } from "./web/url_parts";
 
 // The parser knows all spellings of a host, such as 2130706433 for 127.0.0.1.
-function untrustedHostOf(handle: number): string {
-    const origin = host.untrustedOrigin(handle);
+function hostOf(origin: string): string {
     try {
         return origin === "" ? "" : partOf(parse(origin), "host");
     } catch {
@@ -19,10 +18,11 @@ function untrustedHostOf(handle: number): string {
 // Returns false if the client of that request may have chosen the server of url.
 export function isTrustedOrigin(handle: number, url: string): boolean {
     const state = rootOf(handle);
-    const untrusted = state === undefined ? "" : (state.untrustedHost ??= untrustedHostOf(handle));
-    return untrusted === "" || partOf(url, "host") !== untrusted;
+    if (state === undefined) return true;
+    const untrusted = (state.untrustedHosts ??= host.untrustedOrigin(handle).split(" ").map(hostOf));
+    return !untrusted.some((name) => name !== "" && name === partOf(url, "host"));
 }
 
 export function untrustedOriginError(url: string): TypeError {
-    return new TypeError(`fetch() of ${partOf(url, "host")} is not allowed: the client has sent that Host, and no site names it. Call ctx.fetchRoute() for another route`);
+    return new TypeError(`fetch() of ${partOf(url, "host")} is not allowed: the client has sent that Host, and the site does not name it. Call ctx.fetchRoute() for another route`);
 }

@@ -11,6 +11,7 @@ import { findBase64, patchMembers, readMembers } from "./json_members";
 import { lazy, snapshot } from "./lazy";
 import { encodeChangedPath } from "./path_encoding";
 import { RequestQuery, type Query } from "./query";
+import { requireDecoded } from "./web/read_all";
 import { ReceivedBody } from "./web/received_body";
 import type { Stream } from "./web/streams";
 
@@ -181,7 +182,7 @@ export class Request {
     }
 
     readJson(): unknown {
-        return parseBody(this.#handle, host.bodyText(this.#handle, Side.Request, 0) as JsonSource);
+        return parseBody(this.#handle, requireDecoded(host.bodyText(this.#handle, Side.Request, 0)) as JsonSource);
     }
 
     // The body piece by piece, before the request goes to a service; null when there is none.

@@ -11,11 +11,11 @@ import type { Request, Signal } from "./web/request";
 // A retry loop without a pause would spin until the CPU limit. After this many calls it is parked.
 const LATE_CALLS_MAX = 100;
 
-const abortErrors = new WeakSet<object>();
+const abortErrors = new WeakMap<object, number>(); // to the handle of the aborted request
 
 function abortError(message: string): Error {
     const error = domException("AbortError", message);
-    abortErrors.add(error);
+    abortErrors.set(error, currentRequest().handle);
     return error;
 }
 
@@ -24,6 +24,12 @@ export const endedError = (): Error => abortError("the request has ended");
 // Returns true for an abort error of the runtime, which is not a failure of the module.
 export function isAbortError(reason: unknown): boolean {
     return abortErrors.has(reason as object);
+}
+
+// Returns the fix, if the end of another request has failed this one. Otherwise "".
+export function foreignAbortHint(error: unknown, handle: number): string {
+    if ((abortErrors.get(error as object) ?? handle) === handle) return "";
+    return " (it ran as another request: in a shared queue, use fetch(request) or next(request), or do the work outside the task)";
 }
 
 // The abort signal of a client's request, without the cost of an AbortSignal.

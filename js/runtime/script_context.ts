@@ -10,6 +10,7 @@ import { answerView, OwnAnswer, readable, replaceOwn, reviseUpstream, UpstreamAn
 import { documentObject, Documents } from "./script_documents";
 import { headerObject, replaceHeaders, type HeaderObject } from "./script_headers";
 import { queryObject, replaceQuery, type QueryObject } from "./script_query";
+import { requireDecoded } from "./web/read_all";
 
 export class ScriptRequest {
     readonly #handle: number;
@@ -56,7 +57,7 @@ export class ScriptRequest {
     }
 
     get body(): string {
-        return host.bodyText(this.#handle, Side.Request) as string;
+        return requireDecoded(host.bodyText(this.#handle, Side.Request)) as string;
     }
 
     set body(data: unknown) {

@@ -336,6 +336,8 @@ struct script_routes {
                  const struct script_target *target);
     /* Returns the transport to a saved position, borrowed from routes, or NULL. */
     struct http_client *(*find)(struct script_routes *routes, uint32_t position);
+    /* Returns true if the response from that position is a failure of the gateway. */
+    bool (*is_own_error)(struct script_routes *routes, uint32_t position);
 };
 
 /* Proxy callbacks for streamed bodies: those that a module reads (script_run_feed()) and the one
@@ -491,9 +493,9 @@ struct script_exchange {
 
     const struct model_route *route;
     const struct model_service *service; /* NULL: none */
-    /* Returns the host[:port] of the client's URL, or empty if the configuration names it. It gets
-     * host_user. May be NULL. */
-    struct str (*untrusted_host)(const void *user);
+    /* Returns the origins that the client has sent and the configuration does not name, separated
+     * by spaces. The caller frees them. NULL: none. It gets host_user, and may be NULL. */
+    char *(*untrusted_origins)(const void *user);
     const void *host_user;
     bool has_held_response;          /* respond or redirect takes the place of the service */
     uint32_t default_timeout_ms;     /* replaces the server's upstream timeouts; 0: not set */

@@ -12,6 +12,7 @@ import { host, Level, Side } from "../host";
 import { Draft } from "../json_edit/draft";
 import { JobError, Problem } from "../json_edit/job";
 import { Plan } from "../json_edit/plan";
+import { isFurtherOwnError } from "../middleware/further_responses";
 import { RejectionError } from "../reject";
 import { Request as ContextRequest } from "../request";
 import { isAbortError } from "../request_end";
@@ -197,8 +198,9 @@ function editEvents(m: Message, plan: Plan): Stream | undefined {
 
 // A gateway's failure has nothing to redact, and lacks what the edit expects.
 function isOwnError(m: Message, given: unknown): boolean {
-    const origin = (m.status ?? 0) >= 400 && isResponse(given) ? NativeStream.originOf(peekContent(given)) : undefined;
-    return origin?.side === Side.Upstream && host.isOwnError(origin.handle);
+    if ((m.status ?? 0) < 400 || !isResponse(given)) return false;
+    const origin = NativeStream.originOf(peekContent(given));
+    return isFurtherOwnError(given) || (origin?.side === Side.Upstream && host.isOwnError(origin.handle, 0));
 }
 
 // The client needs the status and headers of an error or a redirect. It must not get the body, as the edit may be a redaction.

@@ -441,7 +441,7 @@ export class MiddlewareCall {
         const further = (this.#shared.further ??= []);
         const number = further.push(undefined);
         this.#hasFurther = true;
-        return begin(number).then((response) => (further[number - 1] = noteFurther(this.state.handle, response)));
+        return begin(number).then((response) => (further[number - 1] = noteFurther(this.state.handle, number, response)));
     }
 
     protected sendFurther(passed: Passed, number: number): Promise<Response> {

@@ -12,8 +12,14 @@ type Responses = readonly (Response | undefined)[];
 
 const VALIDATORS = ["accept-ranges", "etag", "last-modified"];
 
+const ownErrors = new WeakSet<Response>();
+
+// Returns true if a further call has given that response for a failure of the gateway.
+export const isFurtherOwnError = (response: Response): boolean => ownErrors.has(response);
+
 // Unless the middleware passes a 206 on, the host starts over without Range (src/proxy/request/modules/base/module_conditions.h).
-export function noteFurther(handle: number, response: Response): Response {
+export function noteFurther(handle: number, position: number, response: Response): Response {
+    if (response.status >= 400 && host.isOwnError(handle, position)) ownErrors.add(response);
     if (response.status === 206) host.markPartial(handle, true);
     return response;
 }

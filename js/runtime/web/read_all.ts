@@ -22,6 +22,12 @@ class TooLargeError extends TypeError {}
 
 export const requestTooLarge = (text: string): Error => new RejectionError(413, "module_body_too_large", text);
 
+// Takes the result of host.bodyText() for the request.
+export function requireDecoded<T>(text: T | null): T {
+    if (text === null) throw requestTooLarge("the decompressed request body is larger than the module's body limit");
+    return text;
+}
+
 const tooLarge = (origin: BodyOrigin | undefined, text: string): Error => (origin?.side === Side.Request ? requestTooLarge(text) : new TooLargeError(text));
 
 // Returns true if readAll() has failed at the body limit.

@@ -1,5 +1,6 @@
 #include "proxy/request/own_origin.h"
 
+#include "core/base/mem.h"
 #include "core/codec/url.h"
 #include "proxy/catalog/catalog_listeners.h"
 #include "proxy/catalog/catalog_route.h"
@@ -60,10 +61,26 @@ static bool is_trusted(const struct proxy_request *r, struct str authority)
     return is_public && is_named(r, host);
 }
 
-struct str own_origin_untrusted_host(const void *request)
+static bool is_route_host(const struct proxy_request *r, struct str authority)
+{
+    struct str host = {0};
+    uint16_t port = 0;
+    return url_split_authority(authority, &host, &port) &&
+           (str_eq_nocase(host, r->down->request->host) ||
+            lists(&r->route->model->match.hosts, host));
+}
+
+char *own_origin_untrusted(const void *request)
 {
     const struct proxy_request *r = request;
-    const struct str given = client_ip_host(r);
-    const struct str authority = given.len > 0 ? given : STR("localhost");
-    return is_trusted(r, authority) ? (struct str){0} : authority;
+    const char *scheme = client_ip_secure(r) ? "https" : "http";
+    const struct str sent = r->down->request->authority;
+    const struct str host = sent.len > 0 ? sent : STR("localhost");
+    const struct str forwarded = r->forwarded_host;
+    const bool trusts_host = is_trusted(r, host);
+    if (forwarded.len == 0 || (is_route_host(r, forwarded) && is_trusted(r, forwarded)))
+        return trusts_host ? NULL : mem_printf("%s://%.*s", scheme, STR_ARG(host));
+    return trusts_host ? mem_printf("%s://%.*s", scheme, STR_ARG(forwarded))
+                       : mem_printf("%s://%.*s %s://%.*s", scheme, STR_ARG(forwarded), scheme,
+                                    STR_ARG(host));
 }

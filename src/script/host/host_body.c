@@ -83,7 +83,8 @@ static bool is_supported(struct str coding)
 }
 
 /* Returns the body without its content coding. It throws if the upstream has sent corrupt data,
- * which a module would pass on as decoded. Other data that fails to decode is returned unchanged. */
+ * which a module would pass on as decoded. Other data that fails to decode is returned unchanged.
+ * A request body that expands beyond the limit gives null. */
 static JSValueRef decoded_body_value(JSContextRef ctx, struct reading *how,
                                      const struct script_body *b, JSValueRef *exception)
 {
@@ -95,6 +96,10 @@ static JSValueRef decoded_body_value(JSContextRef ctx, struct reading *how,
         is_supported(b->coding)) {
         buf_finish(&plain);
         return jsvalue_throw(ctx, exception, "the compressed response body is corrupt");
+    }
+    if (result == CONTENT_CODING_FULL && how->json.is_request) {
+        buf_finish(&plain);
+        return JSValueMakeNull(ctx);
     }
     const JSValueRef v =
         result == CONTENT_CODING_FULL

@@ -444,10 +444,16 @@ static JSValueRef allow(HOST_PARAMETERS)
     return JSValueMakeUndefined(ctx);
 }
 
-/* isOwnError(handle): true if the response that middleware got is a failure of the gateway */
+/* isOwnError(handle, position): true if the response that middleware got is a failure of the
+ * gateway. position is that of a further call, or 0. */
 static JSValueRef is_own_error(HOST_PARAMETERS)
 {
     const struct script_run *r = host_run_or_detached(ctx, argc, argv, exception);
+    const uint32_t position = (uint32_t)host_number(ctx, argc, argv, 1);
+    if (position != 0) {
+        return JSValueMakeBoolean(ctx, r != NULL && r->routes != NULL &&
+                                           r->routes->is_own_error(r->routes, position));
+    }
     const struct script_exchange *x = r != NULL ? r->x : NULL;
     return JSValueMakeBoolean(ctx, x != NULL && x->is_own_error && !x->upstream_body.replaced &&
                                        !x->upstream_body.has_stream);

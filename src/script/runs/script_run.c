@@ -47,16 +47,9 @@ struct script_routes *script_run_routes(struct script_run *r)
 const char *script_run_untrusted_origin(struct script_run *r)
 {
     const struct script_exchange *x = r->x;
-    if (r->untrusted_origin != NULL || x == NULL || x->untrusted_host == NULL)
-        return r->untrusted_origin != NULL ? r->untrusted_origin : "";
-    const struct str host = x->untrusted_host(x->host_user);
-    if (host.len == 0)
-        return "";
-    const size_t size = sizeof("https://") + host.len;
-    r->untrusted_origin = mem_alloc(size);
-    (void)snprintf(r->untrusted_origin, size, "%s://%.*s", x->secure ? "https" : "http",
-                   (int)host.len, host.p);
-    return r->untrusted_origin;
+    if (r->untrusted_origin == NULL && x != NULL && x->untrusted_origins != NULL)
+        r->untrusted_origin = x->untrusted_origins(x->host_user);
+    return r->untrusted_origin != NULL ? r->untrusted_origin : "";
 }
 
 static enum script_limit limit_of(enum script_status status)

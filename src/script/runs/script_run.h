@@ -179,7 +179,7 @@ bool script_run_is_repeatable(const struct script_run *r);
 /* Ends the call with SCRIPT_STRANDED. The caller must report it. */
 void script_run_strand(struct script_run *r);
 
-/* Returns the origin of the client's URL, or "" if the configuration names it. r owns it. */
+/* Returns script_exchange.untrusted_origins, or "". r owns them. */
 const char *script_run_untrusted_origin(struct script_run *r);
 
 /* Returns the transport of ctx.fetchRoute(), creating it on first use, or NULL. */

@@ -216,6 +216,32 @@ test('a fetch of a Host that the configuration does not name reaches no server',
     }));
 });
 
+test('X-Forwarded-Host chooses no server or other site, and does not hide Host', () => {
+    const asking = (url) => `import { middleware } from "dgate";
+        export default middleware((request) => fetch(new URL("/session", ${url})).catch((error) => new Response(error.message)));`;
+    return withUpstream((req, res) => res.end('other'), (other) => withGateway({
+        workers: 1,
+        proxy: { trusted_proxies: ['127.0.0.1'] },
+        modules: [{ name: 'url', payloadRaw: asking('request.url') }, { name: 'host', payloadRaw: asking('`http://${request.headers.get("Host")}`') }],
+        services: [{ name: 'app', urls: [other] }],
+        routes: [
+            ...['url', 'host'].map((name) => ({ name, paths: [`/${name}`], service: 'app', modules: [name] })),
+            { name: 'session', paths: ['/session'], policies: { respond: { text: 'own' } } },
+            { name: 'other', hosts: ['other.localhost'], paths: ['/**'], policies: { respond: { text: 'other' } } },
+        ],
+    }, async (gateway) => {
+        const [own, foreign] = [new URL(gateway.proxyUrl), new URL(other)];
+        for (const [path, Host, forwarded, expected] of [
+            ['/url', own.host, own.host, /^own$/],
+            ['/url', own.host, foreign.host, /is not allowed/],
+            ['/url', own.host, `other.localhost:${own.port}`, /is not allowed/],
+            ['/host', own.host, 'public.test', /^own$/],
+            ['/host', foreign.host, own.host, /is not allowed/],
+            ['/host', foreign.host, 'public.test', /is not allowed/],
+        ]) assert.match((await gateway.proxy(path, { headers: { Host, 'X-Forwarded-Host': forwarded } })).text, expected, `${path} ${Host} ${forwarded}`);
+    }));
+});
+
 test('a bare URL has no client certificate, nor have its subrequests', async () => {
     const [servers, clients] = [new TestCa(), new TestCa()];
     const { certFile, keyFile } = servers.issue(['mtls.test']);

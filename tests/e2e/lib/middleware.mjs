@@ -18,7 +18,7 @@ export const middleware = (code, before = '') => `import { middleware } from "dg
     export default middleware(async (request, next, ctx) => { ${code} });`;
 
 export class Bench {
-    site = new Site({ 'www/file': 'file', 'www/large': LARGE, 'www/a.html': '<b>old</b>', 'www/a.json': '{"a":1,"secret":2}' });
+    site = new Site({ 'www/file': 'file', 'www/large': LARGE, 'www/a.html': '<b>old</b>', 'www/a.json': '{"a":1,"secret":2}', 'www/a.txt': '{"a":1,"secret":2}' });
     requests = 0; // that the upstream has got
     open = new Set(); // its responses that have not ended
     #count = 0;
@@ -45,6 +45,12 @@ export class Bench {
             const status = req.headers['if-none-match'] ? 304 : req.headers.range ? 206 : 200;
             return res.writeHead(status, { ETag: '"1"', 'Cache-Control': 'public, max-age=600' }).end(status === 206 ? 'wh' : 'whole');
         }
+        if (how === 'a.html') {
+            const { range } = req.headers;
+            const type = range?.includes(',') ? 'multipart/byteranges; boundary=x' : 'text/html; charset=utf-8';
+            return res.writeHead(range ? 206 : 200, { 'Content-Type': type, 'Cache-Control': 'public, max-age=600' }).end(range ? 'old' : '<b>old</b>');
+        }
+        if (how === 'failed') return res.writeHead(502, { 'Content-Type': 'application/json' }).end('{"code":"upstream_connect_failed"}');
         if (how === 'moved') return res.writeHead(301, { Location: `${req.url}/` }).end();
         if (how === 'untyped') {
             res.writeHead(200, { 'WWW-Authenticate': ['Negotiate', 'Basic'], 'X-Target': req.url }).addTrailers({ 'X-Sum': '1' });

@@ -5,6 +5,7 @@ import http from 'node:http';
 import http2 from 'node:http2';
 import { json, text as textOf } from 'node:stream/consumers';
 import test, { after, before } from 'node:test';
+import { gzipSync } from 'node:zlib';
 import WebSocket from 'ws';
 import { until } from '../lib/gateway.mjs';
 import { Bench, digest, LARGE, middleware } from '../lib/middleware.mjs';
@@ -181,9 +182,54 @@ eachWay('a range that is read or replaced becomes the whole body, unless the mod
         ['new Response(await (await next(new Request(request, { headers: { Range: "bytes=2-2" } }))).text())', 'a'],
     ]) {
         const path = await route(`const response = await next(); return ${result};`, bench.folder, 'import { editJson } from "dgate";');
-        const { status, text, headers } = await get(`${path}/a.json`, { headers: { Range: 'bytes=1-2' } });
-        assert.deepEqual([status, text, headers['content-range']], [200, expected, undefined], result);
+        for (const file of result.startsWith('editJson') ? ['a.json'] : ['a.json', 'a.txt']) {
+            const { status, text, headers } = await get(`${path}/${file}`, { headers: { Range: 'bytes=1-2' } });
+            assert.deepEqual([status, text, headers['content-range']], [200, expected, undefined], result + file);
+        }
     }
+});
+
+eachWay('a range of a page passes the modules once, and cannot skip their edit', async (route) => {
+    const code = `if (used.has(request.headers.get("Token"))) return new Response("replayed", { status: 403 });
+        used.add(request.headers.get("Token"));
+        const response = await next();
+        if (response.status !== 200 || !response.headers.get("Content-Type").startsWith("text/html")) return response;
+        return new HTMLRewriter().on("b", { element(e) { e.setInnerContent("new"); } }).transform(response);`;
+    for (const [source, fields] of Object.entries({ upstream: {}, cache: { policies: { cache: {} } }, folder: bench.folder })) {
+        const path = await route(code, fields, 'const used = new Set();');
+        for (const [Token, Range] of ['bytes=3-5', undefined, 'bytes=3-5', 'bytes=0-', 'bytes=0-1,3-5'].entries()) {
+            const { status, text, headers } = await get(`${path}/a.html`, { headers: { Token, ...(Range && { Range }) } });
+            assert.deepEqual([status, text, headers['content-range']], [200, '<b>new</b>', undefined], `${source} ${Range}`);
+        }
+    }
+});
+
+test('a page keeps its ranges behind middleware that names no reader', async () => {
+    for (const fields of [{}, bench.folder]) {
+        const { status, text } = await get(`${await bench.route(PASS, fields)}/a.html`, { headers: { Range: 'bytes=3-5' } });
+        assert.deepEqual([status, text], [206, 'old']);
+    }
+});
+
+eachWay('editJson() passes a failure of the gateway unedited, but no other error', async (route) => {
+    const edit = (fields) => route('return editJson(await next(), (body) => ({ wrapped: body }));', fields, 'import { editJson } from "dgate";');
+    assert.deepEqual(outcome(await get(`${await edit({ service: 'dead' })}/`)), [502, 'upstream_connect_failed']);
+    assert.deepEqual((await get(`${await edit({})}/failed`)).json, { wrapped: { code: 'upstream_connect_failed' } });
+});
+
+test('a request body that expands beyond the limit gets 413', async () => {
+    const path = await bench.route('export function requestModifier(ctx) { ctx.request().readJson(); }');
+    const post = (length) => get(`${path}/`, { method: 'POST', headers: { 'Content-Encoding': 'gzip' }, body: gzipSync(JSON.stringify('a'.repeat(length))) });
+    assert.deepEqual(outcome(await post(LARGE.length)), [413, 'module_body_too_large']);
+    assert.equal((await post(10)).status, 200);
+});
+
+test('a request that fails because a queue has run its fetch as another one logs the fix', async () => {
+    const path = await bench.route(middleware(`if (request.url.endsWith("/first")) return await turn.promise.then((task) => task()), new Response("first");
+        return new Promise((resolve, reject) => turn.resolve(() => void fetch("${bench.upstreamUrl}/hang").then(resolve, reject)));`, 'const turn = Promise.withResolvers();'));
+    const responses = await Promise.all(['first', 'second'].map((name) => get(`${path}/${name}`)));
+    assert.deepEqual(responses.map(({ status }) => status), [200, 500]);
+    await bench.gateway.logged(/the request has ended.*it ran as another request: in a shared queue/);
 });
 
 eachWay('a returning visitor gets the edited page, and 304 for the rest', async (route) => {

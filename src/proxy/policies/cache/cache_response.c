@@ -10,6 +10,7 @@
 #include "proxy/policies/cache/cache_state.h"
 #include "proxy/request/downstream/proxy_response.h"
 #include "proxy/request/forward/proxy_attempt.h"
+#include "proxy/request/modules/base/module_conditions.h"
 #include "proxy/request/modules/steps/module_response.h"
 #include "proxy/request/proxy_error.h"
 
@@ -93,7 +94,9 @@ static enum range_kind select_range(const struct proxy_request *r, struct range 
     const struct cache_entry *k = &c->entry;
     enum range_kind kind = RANGE_NONE;
     if (c->range.len > 0 && k->status == 200 && str_eq(r->method, STR("GET")) &&
-        if_range_matches(c, &k->fields))
+        if_range_matches(c, &k->fields) &&
+        !module_conditions_ignores_range(r, c->range,
+                                         http_head_value(&k->fields, STR("Content-Type"))))
         kind = read_range(c->range, k->body_len, ret);
     if (kind != RANGE_SATISFIABLE)
         *ret = (struct range){0, kind == RANGE_NONE ? k->body_len : 0};

@@ -9,6 +9,7 @@
 #include "proxy/policies/static/static_download.h"
 #include "proxy/policies/static/static_types.h"
 #include "proxy/request/downstream/proxy_response.h"
+#include "proxy/request/modules/base/module_conditions.h"
 #include "proxy/request/modules/steps/module_response.h"
 #include "proxy/request/proxy_error.h"
 
@@ -198,9 +199,10 @@ enum proxy_action static_response_begin(struct proxy_request *r, struct static_r
     case STATIC_CONDITIONS_SEND:
         break;
     }
-    const enum byte_ranges_result result = range.len > 0 && str_eq(request->method, STR("GET"))
-                                               ? byte_ranges_parse(range, s->file->size, &ranges)
-                                               : BYTE_RANGES_IGNORED;
+    const bool has_range = range.len > 0 && str_eq(request->method, STR("GET")) &&
+                           !module_conditions_ignores_range(r, range, type_of(s));
+    const enum byte_ranges_result result =
+        has_range ? byte_ranges_parse(range, s->file->size, &ranges) : BYTE_RANGES_IGNORED;
     if (result == BYTE_RANGES_UNSATISFIABLE) {
         return proxy_error_reject(r, PROXY_CODE_RANGE_NOT_SATISFIABLE,
                                   "the range is outside the file", (struct str){0});

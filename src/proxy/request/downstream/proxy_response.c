@@ -25,6 +25,7 @@
 #include "proxy/request/modules/call/module_websocket.h"
 #include "proxy/request/modules/next/module_continuation.h"
 #include "proxy/request/modules/next/module_next.h"
+#include "proxy/request/modules/next/module_subrequest.h"
 #include "proxy/request/modules/steps/module_response.h"
 #include "proxy/request/modules/steps/proxy_modules.h"
 #include "proxy/request/proxy_error.h"
@@ -47,6 +48,15 @@ static bool is_offered(struct str offer, struct str chosen)
     return false;
 }
 
+/* Returns true for a 206 that modules must get whole, if the request can be sent again. */
+static bool is_unwanted_part(const struct proxy_request *r, const struct http_head *head)
+{
+    return head->status == 206 && str_eq(r->method, STR("GET")) && r->down->request->no_body &&
+           !r->upload.replaced &&
+           module_conditions_ignores_range(r, http_head_value(&r->headers, STR("Range")),
+                                           http_head_value(&head->headers, STR("Content-Type")));
+}
+
 enum proxy_action proxy_response_head(struct proxy_request *r)
 {
     struct proxy_attempt *a = &r->attempt;
@@ -63,6 +73,11 @@ enum proxy_action proxy_response_head(struct proxy_request *r)
         return proxy_error_raise(
             r, PROXY_CODE_UPSTREAM_PROTOCOL_ERROR,
             "upstream failed: it switched protocols before the end of the request body", no_detail);
+    }
+    if (is_unwanted_part(r, head)) {
+        (void)http_head_remove(&r->headers, STR("Range"));
+        (void)http_head_remove(&r->headers, STR("If-Range"));
+        return proxy_attempt_repeat(r);
     }
     const int64_t max = r->service_model->max_response_body;
     if (max > 0 && !head->no_body && head->content_length > max) {
@@ -398,6 +413,7 @@ enum proxy_action proxy_response_send_error(struct proxy_request *r)
     const bool has_headers = add_failure_headers(r, &own);
     if (module_state_is_awaited(r))
         return begin_error(r, &own, body);
+    module_subrequest_mark_own_error(r);
     /* Policies and global headers may replace any of them. */
     if (!has_headers || !proxy_headers_local_response(r, f->status, &own, &headers))
         headers = (struct http_headers){0};

@@ -500,6 +500,15 @@ static enum proxy_action retry_after_status(struct proxy_request *r)
     return retry(r, failed, "the status is in retryOn");
 }
 
+enum proxy_action proxy_attempt_repeat(struct proxy_request *r)
+{
+    proxy_attempt_cancel(r);
+    r->attempt.head = NULL;
+    r->attempt.ended = false;
+    r->times.head_ns = 0;
+    return start_again(r);
+}
+
 enum proxy_action proxy_attempt_await(struct proxy_request *r)
 {
     struct proxy_attempt *a = &r->attempt;

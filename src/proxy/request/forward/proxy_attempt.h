@@ -10,6 +10,9 @@ enum proxy_action proxy_attempt_open(struct proxy_request *r);
 /* Step AWAIT: waits for the response head, a failure or the timeout. May start a retry. */
 enum proxy_action proxy_attempt_await(struct proxy_request *r);
 
+/* Discards the response, whose head has just come, and asks the same endpoint again. */
+enum proxy_action proxy_attempt_repeat(struct proxy_request *r);
+
 /* Step BACKOFF: waits for retryTimeout before the next attempt. */
 enum proxy_action proxy_attempt_backoff(struct proxy_request *r);
 

@@ -14,6 +14,28 @@ bool module_conditions_has_own_range(const struct proxy_request *r)
     return passed.len > 0 && !str_eq(passed, r->modules->client_range);
 }
 
+/* A response with several ranges hides its type, by which a module selects what it edits. */
+static bool may_be_document(struct str content_type)
+{
+    const struct str type = str_trim(str_slice(content_type, 0, str_index(content_type, ';', 0)));
+    return str_eq_nocase(type, STR("text/html")) ||
+           str_eq_nocase(type, STR("application/xhtml+xml")) ||
+           str_ends_nocase(type, STR("/json")) || str_ends_nocase(type, STR("+json")) ||
+           str_ends_nocase(type, STR("byteranges"));
+}
+
+bool module_conditions_ignores_range(const struct proxy_request *r, struct str range,
+                                     struct str type)
+{
+    if (range.len == 0 || r->modules == NULL || r->program == NULL ||
+        !route_modules_may_edit_response(r->program) || !may_be_document(type) ||
+        !(r->is_continuation || proxy_request_has_function(r, SCRIPT_RESPONSE_MODIFIER)))
+        return false;
+    while (r != NULL && r->is_continuation)
+        r = *r->outer;
+    return r != NULL && r->modules != NULL && str_eq(range, r->modules->client_range);
+}
+
 bool module_conditions_needs_whole(const struct proxy_request *r)
 {
     const struct proxy_modules *m = r->modules;

@@ -31,6 +31,7 @@ void module_exchange_reset(struct proxy_request *r)
     x->hides_client = false;
     x->handles_body_error = false;
     x->used_partial = false;
+    x->is_own_error = false;
     x->if_none_match = x->if_modified_since = (struct str){0};
     x->layer = 0;
     x->failure = (struct str){0};

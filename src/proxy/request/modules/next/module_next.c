@@ -134,6 +134,8 @@ enum proxy_action module_next_await(struct proxy_request *r)
     if (!http_head_copy(&r->down->arena, head, &r->response.head) ||
         (inner != NULL && !take_report(r, inner)))
         return proxy_error_out_of_memory(r);
+    struct script_routes *routes = r->modules->next->routes;
+    r->modules->x.is_own_error = routes->is_own_error(routes, SCRIPT_POSITION_INNER);
     proxy_upload_pump(r);
     return proxy_request_jump(r, module_buffer_wants_response(r) ? PROXY_BUFFER_RESPONSE
                                                                  : PROXY_MODIFY_RESPONSE);

@@ -35,6 +35,7 @@ struct rest {
     struct parent *parent;
     struct module_continuation *saved;
     uint32_t position;
+    bool is_own_error;    /* see script_routes */
     struct http_head end; /* has the trailers of a further next() */
     struct rest *next;    /* an older one */
 };
@@ -388,6 +389,20 @@ static struct http_client *find_rest(struct script_routes *routes, uint32_t posi
     return rest != NULL ? &rest->client : NULL;
 }
 
+static bool is_own_error(struct script_routes *routes, uint32_t position)
+{
+    const struct rest *rest = container_of(routes, struct parent, routes)->rests;
+    while (rest != NULL && (rest->position & ~(uint32_t)SCRIPT_POSITION_ANONYMOUS) != position)
+        rest = rest->next;
+    return rest != NULL && rest->is_own_error;
+}
+
+void module_subrequest_mark_own_error(const struct proxy_request *r)
+{
+    if (r->subrequest != NULL && r->subrequest->rest != NULL)
+        r->subrequest->rest->is_own_error = true;
+}
+
 /* Returns NULL at the arena's limit. */
 static struct parent *create_parent(const struct proxy_request *r)
 {
@@ -399,6 +414,7 @@ static struct parent *create_parent(const struct proxy_request *r)
     p->routes.describe = describe;
     p->routes.save = save_rest;
     p->routes.find = find_rest;
+    p->routes.is_own_error = is_own_error;
     p->refs = 1;
     p->proxy = r->proxy;
     p->route = catalog_route_ref(r->route);

@@ -32,6 +32,9 @@ const struct http_headers *module_subrequest_pass_trailers(struct proxy_request 
 /* Returns true if that response has ended with trailers already. */
 bool module_subrequest_has_trailers(const struct proxy_request *r);
 
+/* If r is a continuation, tells its parent that the response is a failure of the gateway. */
+void module_subrequest_mark_own_error(const struct proxy_request *r);
+
 /* Step SUBREQUEST: enforces the limits above, and that the namespace is still the same. Begins a
  * continuation. */
 enum proxy_action module_subrequest_check(struct proxy_request *r);

@@ -126,7 +126,7 @@ bool module_handler_begin(struct module_handler *h, const struct http_headers *h
         .path = r->path,
         .query = r->query,
         .host = head->authority,
-        .untrusted_host = own_origin_untrusted_host,
+        .untrusted_origins = own_origin_untrusted,
         .host_user = r,
         .secure = client_ip_secure(r),
         .certificate = proxy_mtls_certificate(r),

@@ -12,6 +12,7 @@
 #include "proxy/request/modules/next/first_event.h"
 #include "proxy/request/modules/next/module_next.h"
 #include "proxy/request/modules/next/module_retry.h"
+#include "proxy/request/modules/next/module_subrequest.h"
 #include "proxy/request/modules/steps/proxy_modules.h"
 #include "proxy/request/proxy_error.h"
 
@@ -60,6 +61,7 @@ enum proxy_action module_response_offer_own(struct proxy_request *r)
 {
     struct script_exchange *x = &r->modules->x;
     struct proxy_response *response = &r->response;
+    x->is_own_error = false;
     x->response_sent = true;
     x->response_status = x->response_status != 0 ? x->response_status : 200;
     response->head =
@@ -277,6 +279,8 @@ enum proxy_action module_response_apply(struct proxy_request *r)
         proxy_request_count(r, PROXY_COUNTER_UPSTREAM_ERRORS);
         return proxy_attempt_raise(r);
     }
+    if (m->x.is_own_error && !replaced_body(&m->x))
+        module_subrequest_mark_own_error(r);
     const struct str problem = validate_body(r);
     if (problem.len > 0 || !apply_changes(r)) {
         proxy_attempt_cancel(r);

@@ -117,7 +117,7 @@ static bool fill_exchange(struct proxy_request *r)
     x->query = r->query;
     x->host = head->authority;
     x->client_host = client_ip_host(r);
-    x->untrusted_host = own_origin_untrusted_host;
+    x->untrusted_origins = own_origin_untrusted;
     x->host_user = r;
     x->secure = client_ip_secure(r);
     x->certificate = proxy_mtls_certificate(r);
