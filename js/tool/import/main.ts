@@ -54,9 +54,9 @@ export class Import {
             failures: report.failures,
         });
         if (format === "traefik") {
-            const output = importTraefik(path, JSON.parse(text), this.#disk, report);
+            const { output, trial } = importTraefik(path, JSON.parse(text), this.#disk, report);
             const [needs, yaml] = [[...this.#disk.needs], [...this.#disk.unparsed]];
-            return needs.length + yaml.length > 0 ? { needs, yaml } : result(output);
+            return needs.length + yaml.length > 0 ? { needs, yaml } : { ...result(output), trial };
         }
         const main = format === "nginx" ? this.#sources.read(files) : undefined;
         if (this.#sources.needs.size > 0) return { needs: [...this.#sources.needs] };

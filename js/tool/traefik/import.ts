@@ -14,6 +14,7 @@ import { type Disk, type Mount, readDefinitions } from "./file_provider";
 import { effectsOf } from "./middlewares";
 import { type Entry, entryOf, flatten, isTrue, Options } from "./options";
 import { Separation } from "./separation";
+import { trialOf } from "./trial";
 
 interface ComposeService {
     image?: unknown;
@@ -217,7 +218,7 @@ function inNamespace({ data, ...resource }: Fields): Fields {
     return { ...resource, namespace: NAMESPACE, data };
 }
 
-export function importTraefik(path: string, input: unknown, disk: Disk, report: Report): string {
+export function importTraefik(path: string, input: unknown, disk: Disk, report: Report): { output: string; trial: string } {
     const services = Object.values((input as { services?: Record<string, ComposeService | null> } | null)?.services ?? {});
     const service = services.length > 0 ? traefikService(path, services) : undefined;
     const given = readFlags(path, service ? composeFlags(path, service) : flatten(input));
@@ -253,5 +254,5 @@ export function importTraefik(path: string, input: unknown, disk: Disk, report: 
         documents: data && [{ ...DOCUMENT, data }, ...documents].map(inNamespace),
     };
     comment(document, "domains", "other-hosts is for rules without Host");
-    return `# Imported from ${printable(path)}\n${writeYaml(document)}`;
+    return { output: `# Imported from ${printable(path)}\n${writeYaml(document)}`, trial: trialOf(document) };
 }

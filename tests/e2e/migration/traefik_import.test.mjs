@@ -45,6 +45,12 @@ entryPoints:
     assert.doesNotMatch(stdout, /listeners/);
 });
 
+test('the server checks the output', async () => {
+    const { status, stdout, stderr } = await imported('providers: { docker: {} }\nentryPoints: { taken: { address: ":9080" } }');
+    assert.deepEqual([status, parse(stdout).listeners[0].port], [1, 9080]);
+    assert.match(stderr, /9080.*\ndgate: the server rejects the output/);
+});
+
 test('flags are rejected beside a file that replaces them', async () => {
     const { status, stdout, stderr } = await imported('services: { a: { image: traefik, command: --providers.docker, volumes: ["./traefik.yml:/traefik.yml"] } }');
     assert.deepEqual([status, stdout], [2, '']);

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "config/file/file_text.h"
+#include "config/file/import_trial.h"
 #include "core/base/arguments.h"
 #include "core/base/file.h"
 #include "core/base/program_name.h"
@@ -16,7 +17,6 @@
 #include "core/codec/yaml/yaml.h"
 #include "programs/runtime/caddy_adapt.h"
 #include "programs/runtime/compiler_client.h"
-#include "programs/runtime/import_trial.h"
 
 extern const char js_tool_import[]; /* NUL-terminated: embedded by cmake/javascript.cmake */
 

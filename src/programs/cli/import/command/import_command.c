@@ -2,10 +2,12 @@
 #include <dirent.h>
 #include <string.h>
 
+#include "config/file/import_trial.h"
 #include "config/file/load/resource_file.h"
 #include "config/model/fields/checks.h"
 #include "core/base/container.h"
 #include "core/base/program_name.h"
+#include "core/codec/json/json.h"
 #include "core/codec/json/json_access.h"
 #include "programs/cli/apply/export_folder.h"
 #include "programs/cli/apply/export_text.h"
@@ -34,6 +36,8 @@ enum {
     ROUTE_ORDER,
     VALUES
 };
+
+enum { TRIAL_LOG_MAX = 64 * 1024 };
 
 static const char *const ORDERS[] = {
     [KONG_FILE_ORDER_ORIGINAL] = "original",
@@ -182,6 +186,49 @@ static const struct format {
     {"a file without the field openapi", 1 << ROUTE_ORDER, NULL, convert_kong},
 };
 
+/* Returns a server's file with those lists. The user has yet to write the files of secrets. */
+static json_t *trial_of(const struct request *r, json_t *all)
+{
+    json_auto_t *escaped = resource_file_escape(all);
+    json_t *file = json_copy(escaped);
+    json_t *secrets = json_deep_copy(json_object_get(file, "secrets"));
+    json_each (secret, secrets) {
+        if (json_object_del(secret, "dataFile") == 0)
+            json_put_str(secret, "data", STR("stand-in"));
+    }
+    if (secrets != NULL)
+        json_put(file, "secrets", secrets);
+    if (file != NULL) {
+        json_put(file, "storage", json_pack("{s:s}", "type", "memory"));
+        json_put(file, "sandbox", json_pack("{s:s}", "mode", "off"));
+        json_put(file, "limits",
+                 json_pack("{s:I}", "schema_max", (json_int_t)r->openapi.schema_max));
+    }
+    return file;
+}
+
+static enum exit_status check_output(const struct request *r, json_t *all)
+{
+    json_auto_t *file = trial_of(r, all);
+    struct buf text;
+    struct buf log;
+    struct err e = {0};
+    buf_init(&text, SIZE_MAX / 4);
+    buf_init(&log, TRIAL_LOG_MAX);
+    const enum err_code rc = file != NULL && json_text_write(&text, file)
+                                 ? import_trial_run(buf_str(&text), &log, &e)
+                                 : err_set(&e, ERR_TOO_LARGE, "it is too large");
+    if (rc == ERR_INVALID) {
+        (void)fputs(buf_cstr(&log), stderr);
+        diag_error("%s: correct it before you apply it", e.msg);
+    } else if (rc != ERR_OK) {
+        diag_error("the output is not checked: %s", e.msg);
+    }
+    buf_finish(&text);
+    buf_finish(&log);
+    return rc == ERR_OK ? EXIT_STATUS_OK : EXIT_STATUS_FAILED;
+}
+
 static enum exit_status write_output(const struct global_options *g, const struct request *r,
                                      json_t *all, struct import_report *report)
 {
@@ -193,7 +240,9 @@ static enum exit_status write_output(const struct global_options *g, const struc
                                         : export_text_print(all, g->format != GLOBAL_OPTIONS_JSON);
     (void)fflush(stdout);
     print_report(report);
-    return status == EXIT_STATUS_OK && report->unsupported > 0 ? EXIT_STATUS_FAILED : status;
+    if (status != EXIT_STATUS_OK)
+        return status;
+    return report->unsupported > 0 ? EXIT_STATUS_FAILED : check_output(r, all);
 }
 
 static enum exit_status convert(const struct global_options *g, const struct request *r,

@@ -1,6 +1,6 @@
-/* Import trial: runs the server's check on an importer's output (js/tool/import/sites/trial.ts). */
-#ifndef PROGRAMS_RUNTIME_IMPORT_TRIAL_H
-#define PROGRAMS_RUNTIME_IMPORT_TRIAL_H
+/* Import trial: runs the server's check on an importer's output. */
+#ifndef CONFIG_FILE_IMPORT_TRIAL_H
+#define CONFIG_FILE_IMPORT_TRIAL_H
 
 #include "core/base/buf.h"
 #include "core/base/err.h"

@@ -1,4 +1,4 @@
-#include "programs/runtime/import_trial.h"
+#include "config/file/import_trial.h"
 
 #include <errno.h>
 #include <limits.h>
