@@ -28,6 +28,7 @@
 #include "proxy/catalog/catalog_service.h"
 #include "proxy/policy_api/policy.h"
 #include "script/modules/script_reload.h"
+#include "state/change/validate/modules/change_chain.h"
 
 /* Skips a resource name that is not a valid header value. */
 static void add_header(struct catalog_route *r, struct str name, const char *value)
@@ -380,9 +381,14 @@ static enum err_code link_program(struct catalog_route *r, const struct model_mo
     size_t count = 0;
     const char *missing = NULL;
     const struct model_module **list = list_modules(r, canary, &count, &missing);
-    const enum err_code rc =
-        missing != NULL ? err_set(e, ERR_NOT_FOUND, "module %s does not exist", missing)
-                        : route_modules_create(vm, catalog_route_listing(r), list, count, ret, e);
+    const struct model_route *listing = catalog_route_listing(r);
+    const struct policy *p = catalog_route_policy(r);
+    const size_t first_listed = p != NULL && p->module != NULL ? 1 : 0;
+    enum err_code rc = ERR_CONFLICT;
+    if (missing != NULL)
+        rc = err_set(e, ERR_NOT_FOUND, "module %s does not exist", missing);
+    else if (!change_chain_skips_guard(listing, list + first_listed, e))
+        rc = route_modules_create(vm, listing, list, count, ret, e);
     free(list);
     return rc;
 }

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import test, { after, before } from 'node:test';
 import { BESIDE, DOUBTFUL, FAILING, REJECTED, RUNNING, SERVICE_WORKER, UNTRIED } from '../lib/export_shapes.mjs';
 import { BIN, Gateway, temporaryDirectory, untried } from '../lib/gateway.mjs';
+import { restoreWith } from '../lib/stored.mjs';
 
 const upstream = http.createServer((req, res) => res.end('private'));
 let gateway;
@@ -151,6 +152,30 @@ test("a write warns when an import turns off a module's guard", async () => {
         assertWarning(await putModule(name, library));
         assert.equal((await gateway.proxy(`/${name}`)).status, skipped ? 200 : 403, user);
         assert.equal(await findingsOf(name), '');
+    }
+});
+
+test('a stored check that an import turns off fails its requests until it is fixed', async () => {
+    const server = await new Gateway({ workers: 1 }).start();
+    const app = 'import { USER } from "./check"; export const requestHandler = () => new Response(USER);';
+    try {
+        await server.module('check', `export const USER = "ada"; export const requestModifier = ${GUARD};`);
+        await server.module('app', 'export const requestHandler = () => new Response("app");');
+        await server.put('route', { name: 'r', paths: ['/r'], modules: ['check', 'app'], tags: ['accept:handler_skipped'] });
+        await server.module('app', app);
+        assert.equal((await server.proxy('/r')).text, 'ada');
+
+        await restoreWith(server, 'accept:', 'former:');
+        const { status, json } = await server.proxy('/r');
+        assert.deepEqual([status, json.code], [503, 'known_mistake']);
+        await server.logged(/route default\/r: module "check" is a library .* or import the handler too/);
+        const findings = (await server.admin('GET', '/api/v1/doctor')).json.data.filter(({ name }) => name === 'r');
+        assert.deepEqual(findings.map(({ check, severity }) => [check, severity]), [['known_mistake', 'error']]);
+
+        await server.module('app', `${app} export { requestModifier } from "./check";`);
+        assert.equal((await server.proxy('/r')).status, 403);
+    } finally {
+        await server.remove();
     }
 });
 

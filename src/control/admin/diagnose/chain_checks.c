@@ -5,6 +5,7 @@
 #include "config/model/modules/builtin_modules.h"
 #include "config/model/modules/guard_modules.h"
 #include "config/model/modules/namespace_modules.h"
+#include "config/routing/guard_claim.h"
 #include "control/admin/diagnose/node_gather.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
@@ -57,8 +58,10 @@ static void report(void *user, size_t index, size_t other, enum change_chain_lev
     const struct model_ref ref = model_ref_of(j->route);
     (void)index;
     (void)other;
-    (void)level;
-    (void)findings_add(j->findings, FINDINGS_HANDLER_SKIPPED, findings_subject_of(&ref), "%s",
+    const bool fails =
+        level == CHANGE_CHAIN_SKIPPED_GUARD && !guard_claim_is_provided(&j->route->route);
+    (void)findings_add(j->findings, fails ? FINDINGS_KNOWN_MISTAKE : FINDINGS_HANDLER_SKIPPED,
+                       findings_subject_of(&ref), "%s",
                        change_chain_problem_of(&j->route->route, text));
 }
 

@@ -144,8 +144,7 @@ static bool is_new_listing(const struct change_part *e, const char *module,
 static struct model_problems *list_for(const struct check *c, enum change_chain_level level,
                                        bool is_new)
 {
-    const bool rejects =
-        level == CHANGE_CHAIN_ERROR || (level == CHANGE_CHAIN_ERROR_IF_NEW && is_new);
+    const bool rejects = level == CHANGE_CHAIN_ERROR || (level != CHANGE_CHAIN_WARNING && is_new);
     return rejects ? c->problems : c->warnings;
 }
 

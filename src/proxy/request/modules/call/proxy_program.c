@@ -29,6 +29,10 @@ static enum proxy_action fail_to_load(struct proxy_request *r, const struct err 
         .function = script_function_name(SCRIPT_TOP_LEVEL),
         .skip_error_handler = true,
     };
+    if (e->code == ERR_CONFLICT) { /* see change_chain_skips_guard() */
+        f.code = PROXY_CODE_KNOWN_MISTAKE;
+        f.message = "the route's configuration has a mistake; see dgate doctor";
+    }
     if (!jsc_library_runs_modules(NULL))
         f.code = PROXY_CODE_MODULE_DISABLED;
     if (!arena_copy(&r->down->arena, str_of(e->msg), &f.detail))

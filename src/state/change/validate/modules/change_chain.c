@@ -9,6 +9,7 @@
 #include "config/model/modules/module_import.h"
 #include "config/model/routes/backends.h"
 #include "config/model/routes/fallback_route.h"
+#include "config/routing/guard_claim.h"
 #include "core/base/mem.h"
 
 enum { NAMED = 8 }; /* modules listed in a message */
@@ -233,9 +234,10 @@ static void check_library(const struct chain *c, size_t index, const char *guard
     }
     if (model_strings_has(&c->route->tags, "accept:handler_skipped"))
         return;
-    report(c, index, importer, CHANGE_CHAIN_ERROR_IF_NEW,
+    report(c, index, importer, CHANGE_CHAIN_SKIPPED_GUARD,
            "module \"%s\" is a library because \"%s\" imports it, so its %s never runs: move what "
-           "they share to a third module, or import the handler too",
+           "they share to a third module, or import the handler too (if intended, add the tag "
+           "accept:handler_skipped)",
            name_of(c, index), name_of(c, importer),
            strcmp(guard, "default") == 0 ? "default export" : guard);
 }
@@ -348,6 +350,41 @@ static void ignore(void *user, size_t index, size_t other, enum change_chain_lev
     (void)other;
     (void)level;
     (void)text;
+}
+
+static void keep_skipped_guard(void *user, size_t index, size_t other,
+                               enum change_chain_level level, const char *text)
+{
+    struct err *found = user;
+    (void)index;
+    (void)other;
+    if (level == CHANGE_CHAIN_SKIPPED_GUARD && found->code == ERR_OK)
+        (void)err_set(found, ERR_CONFLICT, "%s", text);
+}
+
+bool change_chain_skips_guard(const struct model_route *route,
+                              const struct model_module *const *modules, struct err *e)
+{
+    const size_t n = route->modules.n;
+    struct err found = {0};
+    if (n < 2 || guard_claim_is_provided(route))
+        return false;
+    struct change_module *owned = mem_calloc(n, sizeof(owned[0]));
+    const struct change_module **facts = mem_calloc(n, sizeof(facts[0]));
+    for (size_t i = 0; i < n; i++) {
+        if (modules[i] != NULL) {
+            validation_cache_read_module(modules[i]->compiled, &owned[i]);
+            facts[i] = &owned[i];
+        }
+    }
+    change_chain_check(route, facts, keep_skipped_guard, &found);
+    for (size_t i = 0; i < n; i++)
+        validation_cache_finish_module(&owned[i]);
+    free(owned);
+    free(facts);
+    if (found.code != ERR_OK)
+        (void)err_set(e, found.code, "%s", change_chain_problem_of(route, found.msg));
+    return found.code != ERR_OK;
 }
 
 bool change_chain_is_library(const struct model_route *route,

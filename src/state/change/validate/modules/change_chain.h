@@ -1,7 +1,7 @@
 /* Module chain check: validates the modules of a route together. It finds imports that the route
  * does not list or that a library lacks, several modules that choose the upstream, and functions
  * that are never called. js/runtime/route_modules.ts and called.ts link by the same rules. Used by
- * change/, doctor and dgate-runtime. */
+ * change/, workers, doctor and dgate-runtime. */
 #ifndef STATE_CHANGE_VALIDATE_MODULES_CHANGE_CHAIN_H
 #define STATE_CHANGE_VALIDATE_MODULES_CHANGE_CHAIN_H
 
@@ -13,7 +13,8 @@ enum change_chain_level {
     CHANGE_CHAIN_ERROR,
     /* Earlier releases accepted it: only a warning if the route already has that module source. */
     CHANGE_CHAIN_ERROR_IF_NEW,
-    CHANGE_CHAIN_WARNING, /* not reported if the route has the tag "accept:handler_skipped" */
+    CHANGE_CHAIN_SKIPPED_GUARD, /* the same, and the requests of such a stored route fail */
+    CHANGE_CHAIN_WARNING,       /* not reported if the route has the tag "accept:handler_skipped" */
 };
 
 /* Reports one problem of the route's module `index`, and of module `other` if that differs. text is
@@ -24,6 +25,12 @@ typedef void (*change_chain_fn)(void *user, size_t index, size_t other,
 /* facts has one element per module of the route, NULL for a missing module. */
 void change_chain_check(const struct model_route *route, const struct change_module *const *facts,
                         change_chain_fn report, void *user);
+
+/* Returns true if an import turns a listed module's guard off; e, with ERR_CONFLICT, then names the fix. modules has one
+ * element per module of the route, NULL for a missing one. Like any known mistake, it does not count
+ * for a route of the Docker provider or the Kubernetes controller. */
+bool change_chain_skips_guard(const struct model_route *route,
+                              const struct model_module *const *modules, struct err *e);
 
 /* Returns true if the route lists the module only because another one imports it. */
 bool change_chain_is_library(const struct model_route *route,

@@ -1,5 +1,6 @@
 #include "state/change/validate/modules/gained_modules.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "config/model/modules/builtin_modules.h"
@@ -10,8 +11,10 @@
 #include "config/model/policies/restrictions.h"
 #include "config/model/routes/backends.h"
 #include "core/base/log.h"
+#include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
 #include "state/change/stored_resource.h"
+#include "state/change/validate/modules/change_chain.h"
 #include "state/change/validate/validation_cache.h"
 #include "state/store/store.h"
 
@@ -110,6 +113,31 @@ static void check_module(struct upgrade *u, struct guard_settings s, size_t inde
     u->ok = false;
 }
 
+static void check_guards(struct upgrade *u, const struct model_route *all)
+{
+    const size_t n = all->modules.n;
+    struct err e = {0};
+    if (n < 2)
+        return;
+    struct model_resource **owned = mem_calloc(n, sizeof(owned[0]));
+    const struct model_module **modules = mem_calloc(n, sizeof(modules[0]));
+    for (size_t i = 0; i < n; i++) {
+        const struct str name = str_of(all->modules.v[i]);
+        owned[i] = read_stored(
+            u, &(struct model_ref){.kind = MODEL_MODULE, .ns = str_of(all->ns), .name = name});
+        modules[i] = owned[i] != NULL ? &owned[i]->module : builtin_modules_find(name);
+    }
+    if (change_chain_skips_guard(all, modules, &e)) {
+        log_error("change", "route %s/%s: after the upgrade, its requests fail: %s", all->ns,
+                  all->name, e.msg);
+        u->ok = false;
+    }
+    for (size_t i = 0; i < n; i++)
+        model_destroy(owned[i]);
+    free(owned);
+    free(modules);
+}
+
 /* The keys are sorted by namespace. */
 static bool on_route(void *user, struct str key, struct str value)
 {
@@ -128,6 +156,7 @@ static bool on_route(void *user, struct str key, struct str value)
     struct model_route *all = namespace_modules_merge(ns, &r->route, true);
     for (size_t i = 0; i < all->modules.n; i++)
         check_module(u, (struct guard_settings){all, ns}, i);
+    check_guards(u, all);
     namespace_modules_destroy(all);
     model_destroy(r);
     return true;

@@ -7,7 +7,8 @@
 
 struct store;
 
-/* Logs an error for each stored route whose response gains a module. Returns false if there is one. */
+/* Logs an error for each stored route whose response gains a module, or whose guard an import
+ * turns off. Returns false if there is one. */
 bool gained_modules_check_upgrade(struct store *store) __attribute__((warn_unused_result));
 
 #endif
