@@ -61,8 +61,9 @@ async function agree(what) {
 }
 
 const VALUES = ['', 'false', '0', '[]', '{}', '"${"', '/new/$1', '"/{typo}"', '$(date)', './missing', 'localhost:1'];
-const EDITS = [
-    () => [],
+const SETTINGS = ['compress: true', 'cache: 5m', 'retries: 2', 'rateLimit: 10/1s', 'access: 10.0.0.0/8', 'cors: https://web.localhost', 'maxRequestBody: 1MB',
+    'headers: {X-A: "${UNSET:-a}"}', '/added/**: localhost:1', '/added: {respond: ok}', '/added/**: {redirect: "/new/{*}"}'];
+const BREAKING = [
     (line) => [line, line],
     (line) => [`  ${line}`],
     (line) => [line.replace(/^ {2}/, '')],
@@ -70,20 +71,38 @@ const EDITS = [
     (line, { pick }) => [line.replace(/: .*/, () => `: ${pick(VALUES)}`)],
     (line, { pick }) => [line, pick(pick(FILES).split('\n'))],
 ];
+/** Each edit changes a line that matches, and usually leaves the file valid. */
+const GENTLE = [
+    [/^ {4,}\S+: \S/, () => []],
+    [/^ {2}\S.*:$/, (line, { pick }) => [line, `    ${pick(SETTINGS)}`]],
+    [/^ {4}[/~]\S*:$/, (line, { pick }) => [line, `      ${pick(SETTINGS)}`]],
+    [/^ .*\d/, (line, { below }) => [line.replace(/\d(?=\D*$)/, `${below(10)}`)]],
+    [/^ {2}\S.*localhost/, (line, { below }) => [line.replace('.localhost', `.h${below(9)}.localhost`)]],
+    [/^ {4,}\S+: [\w/.:]+$/, (line) => [line.replace(/: (.*)/, (_, value) => `: \${UNSET:-${value}}`)]],
+];
+
+function mutation(random) {
+    const lines = random.pick(FILES).trimEnd().split('\n');
+    const [pattern, edit] = random.below(3) === 0 ? [/^/, random.pick(BREAKING)] : random.pick(GENTLE);
+    const places = [...lines.keys()].filter((i) => pattern.test(lines[i]));
+    if (places.length === 0) return mutation(random);
+    const at = random.pick(places);
+    return lines.toSpliced(at, 1, ...edit(lines[at], random)).join('\n');
+}
 
 test("mutations of the manual's files", async (t) => {
     const random = seeded(Number(process.env.SEED ?? 1));
-    const outcomes = {};
+    const count = Number(process.env.MUTATIONS ?? 6);
+    const outcomes = { rejected: 0 };
     assert.ok(FILES.length > 15);
-    for (let i = 0; i < Number(process.env.MUTATIONS ?? 6); i++) {
-        const lines = random.pick(FILES).trimEnd().split('\n');
-        const at = random.below(lines.length);
-        lines.splice(at, 1, ...random.pick(EDITS)(lines[at], random));
-        write(lines.join('\n'));
-        const { outcome } = await agree(lines.join('\n'));
+    for (let i = 0; i < count; i++) {
+        const text = mutation(random);
+        write(text);
+        const { outcome } = await agree(text);
         outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
     }
     t.diagnostic(JSON.stringify(outcomes));
+    if (count >= 100) assert.ok(outcomes.rejected > count / 4 && outcomes.rejected < count * 2 / 3, 'both outcomes have a fair share');
 });
 
 test('a problem has its file, line and code, and the previous file keeps serving', async () => {
