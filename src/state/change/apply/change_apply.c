@@ -121,14 +121,14 @@ static void check_prune(struct apply *a, const struct change_target *t)
 {
     const struct change_apply_request *r = &a->request;
     if (r->is_restore && !r->allow_empty && t->n == 0 && a->problems.n == 0) {
-        model_problems_add(
-            &a->problems, "",
-            "there are no resources, so everything would be deleted; set allowEmpty to allow that");
+        model_problems_add(&a->problems, "",
+                           "there are no resources, so everything would be deleted; set allowEmpty "
+                           "to allow that, or pass --allow-empty");
     }
     if (r->prune && r->set.len > 0 && !r->allow_empty && t->n == 0 && a->problems.n == 0) {
         model_problems_add(&a->problems, "",
                            "there are no resources, so the whole set %.*s would be deleted; set "
-                           "allowEmpty to allow that",
+                           "allowEmpty to allow that, or pass --allow-empty",
                            STR_ARG(r->set));
     }
 }
