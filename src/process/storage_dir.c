@@ -109,7 +109,8 @@ bool storage_dir_has_data(const char *dir)
 }
 
 /* The control process reports a store that does not open. */
-static enum err_code check_records(const struct config *c, const char *path, struct err *e)
+static enum err_code check_records(const struct config *c, const char *path, const char **remedy,
+                                   struct err *e)
 {
     struct store *s = NULL;
     struct err ignored = {0};
@@ -118,7 +119,7 @@ static enum err_code check_records(const struct config *c, const char *path, str
         store_open(path, STORE_READ_ONLY, map_bytes, &s, &ignored) != ERR_OK)
         return ERR_OK;
     (void)!server_keys_attach(c, s, &ignored); /* a missing key is reported later */
-    const enum err_code rc = store_damage_check_store(s, e);
+    const enum err_code rc = store_damage_find(s, remedy, e);
     store_close(s);
     return rc;
 }
@@ -140,12 +141,9 @@ static bool move_aside(const char *dir, const struct err *damage)
         !file_join(from, dir, "data.mdb") || !file_join(to, aside, "data.mdb") ||
         !store_marker_write(dir, STORE_MARKER_RELOADING) || rename(from, to) != 0)
         return false;
-    const char *remedy = strstr(damage->msg, ". Restore");
-    log_error(
-        "state",
-        "%.*s: moved the store to %s; this node serves once it has loaded the cluster's state",
-        (int)(remedy != NULL ? (size_t)(remedy - damage->msg) : strlen(damage->msg)), damage->msg,
-        aside);
+    log_error("state",
+              "%s: moved the store to %s; this node serves once it has loaded the cluster's state",
+              damage->msg, aside);
     return true;
 }
 
@@ -163,12 +161,14 @@ static enum err_code check_data(const struct config *c, const char *path, struct
     if (!is_reloading && !storage_dir_has_data(dir)) /* a kill may leave the new file empty */
         (void)store_marker_write(dir, STORE_MARKER_NEW);
     struct err damage = {0};
-    if (store_check(dir, &damage) == ERR_OK && check_records(c, path, &damage) == ERR_OK)
+    const char *remedy = "";
+    if (store_check_find(dir, &remedy, &damage) == ERR_OK &&
+        check_records(c, path, &remedy, &damage) == ERR_OK)
         return ERR_OK;
     const bool can_reload = c->cluster.enabled && (is_reloading || marker == STORE_MARKER_REPLICA);
     if (damage.code == ERR_INVALID && can_reload && move_aside(dir, &damage))
         return ERR_OK;
-    return err_set(e, damage.code, "%s", damage.msg);
+    return err_set(e, damage.code, "%s%s", damage.msg, remedy);
 }
 
 /* Checks the data and creates the view by which the server's processes open it. Needs the lock. */

@@ -152,7 +152,7 @@ const char *origins_heir(const json_t *origins, const char *path, char out[ORIGI
     const struct str heir = without_line(entry);
     out[0] = '\0';
     if (str_starts(text, STR("routes[")) && heir.len > 0 && !str_starts(without_line(field), heir))
-        (void)snprintf(out, ORIGINS_HEIR_SIZE, ORIGINS_HEIR "%.*s)", STR_ARG(heir));
+        (void)snprintf(out, ORIGINS_HEIR_SIZE, " (inherited by %.*s)", STR_ARG(heir));
     free(field);
     free(entry);
     return out;

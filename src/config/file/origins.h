@@ -17,7 +17,6 @@ char *origins_translate(const json_t *origins, struct str text) __attribute__((w
 
 /* If a route has the field at path from its site or a wider path, writes " (inherited by PLACE)".
  * Otherwise it writes "". */
-#define ORIGINS_HEIR " (inherited by "
 enum { ORIGINS_HEIR_SIZE = 512 };
 const char *origins_heir(const json_t *origins, const char *path, char out[ORIGINS_HEIR_SIZE]);
 

@@ -37,7 +37,7 @@ int report_line(const struct report *r, const char *path)
     return line;
 }
 
-char *report_location(const struct report *r, const char *path)
+static char *locate(const struct report *r, const char *path, size_t *key_at)
 {
     struct buf b;
     char *origin = origins_translate(r->origins, str_of(path));
@@ -46,10 +46,17 @@ char *report_location(const struct report *r, const char *path)
     int line = line_of(r, path);
     bool ok = line > 0 ? buf_addf(&b, "%s:%d", r->file, line) : buf_addf(&b, "%s", r->file);
     ok = ok && (*path == '\0' || buf_addf(&b, ": %s", path));
+    *key_at = ok && *path != '\0' ? b.len - strlen(path) : 0;
     if (!ok)
         buf_clear(&b);
     free(origin);
     return buf_take(&b, NULL);
+}
+
+char *report_location(const struct report *r, const char *path)
+{
+    size_t key_at = 0;
+    return locate(r, path, &key_at);
 }
 
 /* One key of a site can be in many of its routes. */
@@ -70,8 +77,11 @@ add_va(struct report *r, enum model_problem_code code, enum model_cause cause, c
     struct buf text;
     buf_init(&text, TEXT_MAX);
     bool ok = buf_vaddf(&text, fmt, args);
-    char *location = report_location(r, path);
+    struct report_parts parts = {.own_len = text.len};
+    char *location = locate(r, path, &parts.key_at);
     if (!is_repeated(r, location, buf_cstr(&text))) {
+        if (r->problems.n < MODEL_PROBLEMS_MAX)
+            r->parts[r->problems.n] = parts;
         model_problems_add_as(&r->problems, code, location, "%s",
                               ok ? buf_cstr(&text) : "is not valid");
         model_problems_set_cause(&r->problems, cause);
@@ -140,10 +150,10 @@ static char *find_reported(const struct report *r, const struct model_problem *p
     char *found = NULL;
     for (size_t i = 0; i < r->problems.n && found == NULL; i++) {
         const struct model_problem *known = &r->problems.v[i];
-        if (strcmp(known->path, location) != 0 || !str_starts(str_of(known->text), str_of(p->text)))
-            continue;
-        char *rest = known->text + strlen(p->text);
-        found = *rest == '\0' || str_starts(str_of(rest), STR(ORIGINS_HEIR)) ? rest : NULL;
+        const size_t len = r->parts[i].own_len;
+        if (strcmp(known->path, location) == 0 && len == strlen(p->text) &&
+            strncmp(known->text, p->text, len) == 0)
+            found = known->text + len;
     }
     free(location);
     return found;
@@ -156,10 +166,13 @@ void report_resource(struct report *r, const struct model_problems *problems)
         const struct model_problem *p = &problems->v[i];
         char *suffix = find_reported(r, p);
         (void)origins_heir(r->origins, p->path, heir);
+        const size_t next = r->problems.n;
         if (suffix == NULL)
             add(r, p->code, p->cause, p->path, "%s%s", p->text, heir);
         else if (heir[0] == '\0') /* the setting is wrong by itself */
             *suffix = '\0';
+        if (r->problems.n > next)
+            r->parts[next].own_len = strlen(p->text);
     }
 }
 

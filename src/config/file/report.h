@@ -5,6 +5,12 @@
 #include "config/file/config.h"
 #include "core/codec/json/value_lines.h"
 
+/* The parts of a problem's strings. */
+struct report_parts {
+    size_t key_at;  /* in its location, after "FILE:LINE: "; 0: it has no key */
+    size_t own_len; /* of its text, before what origins_heir() has added */
+};
+
 struct report {
     const char *file;                /* name for messages; borrowed */
     const struct value_lines *lines; /* NULL until the file is parsed */
@@ -12,6 +18,7 @@ struct report {
     int line;                        /* used while lines is NULL; 0: no line */
     bool is_applied; /* only the resources of the file take effect, not its settings */
     struct model_problems problems;
+    struct report_parts parts[MODEL_PROBLEMS_MAX + 1]; /* by the index of the problem */
     struct config_warnings warnings;
     json_t *variables; /* gets the environment variables that the file uses; borrowed; or NULL */
     json_t *server_variables; /* the same for admin, cluster and storage, which that one omits */

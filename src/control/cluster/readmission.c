@@ -18,6 +18,7 @@
 #include "core/codec/x509/cluster_ca.h"
 #include "http/client/http_client.h"
 #include "proxy/setup/http_setup.h"
+#include "state/etcd/etcd_client.h"
 
 enum { HTTP_UNAVAILABLE = 503 };
 
@@ -136,10 +137,9 @@ void readmission_on_poll(struct readmission *r, const struct err *e)
     if (r->request != NULL)
         return;
     begin_round(r);
-    /* The word "certificate" comes from OpenSSL's text of the TLS failure. */
     if (has_expired(c->files.ca_cert))
         set_problem(r, "the cluster CA has expired: check the clock, then see the cluster runbook");
-    else if (r->request == NULL && str_contains(str_of(e->msg), STR("certificate")))
+    else if (r->request == NULL && etcd_client_is_locked_out(c->client))
         set_problem(r, "the members reject it: list their admin addresses in cluster.join");
 }
 

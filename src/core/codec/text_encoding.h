@@ -4,6 +4,7 @@
 
 #include "core/base/err.h"
 #include "core/base/str.h"
+#include "core/codec/text_fault.h"
 
 /* Returns bytes without a leading UTF-8 byte-order mark. */
 struct str text_encoding_strip_bom(struct str bytes);
@@ -13,5 +14,8 @@ struct str text_encoding_strip_bom(struct str bytes);
  * variable. */
 enum err_code text_encoding_check(struct str bytes, struct err *e)
     __attribute__((warn_unused_result));
+
+/* The same. Returns true after it has filled ret. */
+bool text_encoding_find_fault(struct str bytes, struct text_fault *ret);
 
 #endif

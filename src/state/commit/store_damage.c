@@ -73,18 +73,24 @@ enum err_code store_damage_check(struct store_read *r, struct err *e)
     return first.code == ERR_OK ? ERR_OK : err_set(e, ERR_INVALID, "%s", first.msg);
 }
 
-enum err_code store_damage_check_store(struct store *s, struct err *e)
+enum err_code store_damage_find(struct store *s, const char **remedy, struct err *e)
 {
     struct store_read *r = NULL;
     enum err_code code = store_read_begin(s, &r, e);
+    if (code == ERR_OK && (code = store_damage_check(r, e)) != ERR_OK)
+        *remedy = ". Restore a backup, or delete what is damaged with dgate-server --drop-damaged";
+    if (store_read_end(r, e) == ERR_OK)
+        return code;
+    *remedy = "";
+    return ERR_IO;
+}
+
+enum err_code store_damage_check_store(struct store *s, struct err *e)
+{
+    const char *remedy = "";
     struct err found = {0};
-    if (code == ERR_OK && store_damage_check(r, &found) != ERR_OK) {
-        code = err_set(
-            e, found.code,
-            "%s. Restore a backup, or delete what is damaged with dgate-server --drop-damaged",
-            found.msg);
-    }
-    return store_read_end(r, e) != ERR_OK ? ERR_IO : code;
+    const enum err_code rc = store_damage_find(s, &remedy, &found);
+    return rc == ERR_OK ? rc : err_set(e, rc, "%s%s", found.msg, remedy);
 }
 
 struct dropping {

@@ -12,6 +12,10 @@ enum err_code store_damage_check(struct store_read *r, struct err *e)
 enum err_code store_damage_check_store(struct store *s, struct err *e)
     __attribute__((warn_unused_result));
 
+/* The same, but e has only the problem. *remedy gets the fix, if there is one. */
+enum err_code store_damage_find(struct store *s, const char **remedy, struct err *e)
+    __attribute__((warn_unused_result));
+
 /* Deletes the damaged records, and passes the name of each to fn. The store then has no position in
  * a cluster's log. No commit engine may be using it. */
 enum err_code store_damage_drop(struct store *s, void (*fn)(const char *label), struct err *e)

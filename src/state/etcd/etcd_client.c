@@ -66,6 +66,7 @@ struct etcd_client {
     struct ilist requests;
     struct etcd_auth *auth; /* NULL: no login */
     const char *denial;     /* why the last transaction was denied, or NULL */
+    bool is_locked_out;     /* as in the last call's struct grpc_call_end */
 };
 
 struct etcd_request {
@@ -214,8 +215,7 @@ static uint64_t round_pause_ms(const struct etcd_request *r)
     const struct etcd_client *c = r->client;
     const uint64_t now = loop_now_ms(c->loop);
     const uint64_t interval = retry_interval_ms(c);
-    if (str_contains(str_of(r->error.msg), STR("certificate")) &&
-        now + LOCKED_OUT_PAUSE_MS < r->due_ms)
+    if (c->is_locked_out && now + LOCKED_OUT_PAUSE_MS < r->due_ms)
         return LOCKED_OUT_PAUSE_MS;
     if (r->member != NULL || interval == PAUSE_MS || now >= r->due_ms)
         return PAUSE_MS;
@@ -265,6 +265,11 @@ static void note_denial(struct etcd_client *c, const struct err *e)
     c->denial = denial;
 }
 
+bool etcd_client_is_locked_out(const struct etcd_client *c)
+{
+    return c->is_locked_out;
+}
+
 static void on_end(void *user, const struct grpc_call_end *end)
 {
     struct etcd_request *r = user;
@@ -273,6 +278,7 @@ static void on_end(void *user, const struct grpc_call_end *end)
         end_outage(c);
     r->call = NULL;
     r->error = end->error;
+    c->is_locked_out = end->is_locked_out;
     if (etcd_auth_on_error(c->auth, r->token_hash, &r->error)) {
         r->error.code = ERR_UNAVAILABLE;
         timeout_set(&r->pause, PAUSE_MS);

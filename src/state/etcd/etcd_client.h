@@ -124,4 +124,7 @@ void etcd_client_prefer(struct etcd_client *c, const char *url);
 /* Switches to the next member, because the current one is unusable even if it responds. */
 void etcd_client_fail_over(struct etcd_client *c);
 
+/* Returns true if the last call failed because of a rejected certificate. */
+bool etcd_client_is_locked_out(const struct etcd_client *c);
+
 #endif

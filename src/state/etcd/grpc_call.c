@@ -118,6 +118,8 @@ static void on_reset(struct exchange *x, const struct exchange_reset *why)
         return;
     (void)err_set(&c->end.error, ERR_UNAVAILABLE, "%s%s%s", exchange_reset_text(why->code),
                   why->detail != NULL ? ": " : "", why->detail != NULL ? why->detail : "");
+    /* The detail of a TLS failure is OpenSSL's reason. */
+    c->end.is_locked_out = str_contains(str_of(why->detail), STR("certificate"));
     c->end.unsent = why->unsent;
     c->end.peer_failed = true;
     c->has_status = true;

@@ -19,9 +19,10 @@ struct grpc_call_peer {
 };
 
 struct grpc_call_end {
-    struct err error; /* ERR_OK, or the reason for the failure */
-    bool unsent;      /* the peer did not process the call, so a retry is safe */
-    bool peer_failed; /* the peer did not respond or is unavailable; another one may work */
+    struct err error;   /* ERR_OK, or the reason for the failure */
+    bool unsent;        /* the peer did not process the call, so a retry is safe */
+    bool peer_failed;   /* the peer did not respond or is unavailable; another one may work */
+    bool is_locked_out; /* TLS failed because one side rejects the other's certificate */
 };
 
 struct grpc_call_spec {

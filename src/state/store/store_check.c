@@ -401,7 +401,7 @@ enum err_code store_check_live(int fd, struct err *e)
     return err_set(e, ERR_IO, "%s", c.problem);
 }
 
-enum err_code store_check(const char *dir, struct err *e)
+enum err_code store_check_find(const char *dir, const char **remedy, struct err *e)
 {
     char path[PATH_MAX];
     if (!file_join(path, dir, "data.mdb"))
@@ -417,8 +417,15 @@ enum err_code store_check(const char *dir, struct err *e)
     (void)close(c.fd);
     if (ok)
         return ERR_OK;
-    return err_set(e, ERR_INVALID,
-                   "%s is damaged: %s. Restore a backup. Back up a running server with "
-                   "dgate-server --backup DIR, not by copying its files",
-                   path, c.problem);
+    *remedy = ". Restore a backup. Back up a running server with dgate-server --backup DIR, not by "
+              "copying its files";
+    return err_set(e, ERR_INVALID, "%s is damaged: %s", path, c.problem);
+}
+
+enum err_code store_check(const char *dir, struct err *e)
+{
+    const char *remedy = "";
+    struct err found = {0};
+    const enum err_code rc = store_check_find(dir, &remedy, &found);
+    return rc == ERR_OK ? rc : err_set(e, rc, "%s%s", found.msg, remedy);
 }

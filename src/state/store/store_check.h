@@ -9,7 +9,11 @@
  * problem and the fix if the file is corrupt. A missing file is OK. */
 enum err_code store_check(const char *dir, struct err *e) __attribute__((warn_unused_result));
 
-/* Does the same for the open data file of a store in use. The caller holds a snapshot, which keeps
+/* Like store_check(), but e has only the problem. *remedy gets the fix, if there is one. */
+enum err_code store_check_find(const char *dir, const char **remedy, struct err *e)
+    __attribute__((warn_unused_result));
+
+/* Does the same as store_check() for the open data file of a store in use. The caller holds a snapshot, which keeps
  * the writer from reusing the pages of that state and of later ones. Returns IO with the problem. */
 enum err_code store_check_live(int fd, struct err *e) __attribute__((warn_unused_result));
 

@@ -82,7 +82,10 @@ const GUESSES = [
     ['cors: true', /write cors: https:/],
     ['rateLimit: {requests: 10}', /write rateLimit: 100\/1m$/],
     ['rateLimit: 100 per minute', /^rateLimit: expected a rate, .*write rateLimit: 100\/1m$/],
-    ['auth: {zzz: 1}', /valid fields: users, usersFile, keys, /],
+    ['auth: {zzz: 1}', /valid fields: .*; a site also has users, usersFile and keys/],
+    ['timeout: 45s', /write attemptTimeout: 45s$/],
+    ['maxBodySize: 7MB', /write maxRequestBody: 7MB$/],
+    ['timeout: 45', /write attemptTimeout: 300s$/],
     ['auth: {basic: {zzz: 1}}', /valid fields: realm/],
     ['redirect: {to: "https://{request.host}/a"}', /write redirect: /],
     ['/a/**: {redirect: "https://example.com{request.path}"}', /write redirect: /],
@@ -143,6 +146,7 @@ test('a guess gets one error with its fix, and no password', async (t) => {
 test('a wrong shape gets the line to write, and no password', async () => {
     for (const [text, expected] of [
         [`a.test: http://u:${SECRET}@app\n    compress: true`, /:3: a key cannot have both .*write upstream: /],
+        ['a.test:\n    upstream:\u00a0app:80\n    # comment\n    compress: true', /:3: a no-break space/],
         ['a.test: ./public # files\r\n\r\n    /api/**: app:80', /:4: a key cannot have both .*folder: /],
         ['a.test:\n    app:80\n    compress: true', /:4: .*write the line above as KEY: VALUE.*upstream: /],
         ['a.test:\n    upstream: app:80\n    compress true\n    cache: 1m', /:4: expected a colon/],

@@ -12,6 +12,7 @@
 #include "config/file/wrangler_file.h"
 #include "core/codec/json/json_access.h"
 #include "core/codec/json/json_document.h"
+#include "core/codec/json/json_exact.h"
 #include "core/codec/text_encoding.h"
 #include "core/codec/yaml/yaml.h"
 
@@ -128,18 +129,11 @@ static bool on_scalar(void *user, const char *path, int line, struct str text, c
     return true;
 }
 
-/* Converts "line 3: ..." and "line 3 column 4: ..." to "file:3: ...". */
-static enum err_code parse_failed(const char *file, const struct err *why, struct err *e)
+static enum err_code parse_failed(const char *file, const struct text_fault *f, struct err *e)
 {
-    struct str text = str_of(why->msg);
-    size_t colon = str_index(text, ':', 0);
-    uint64_t line = 0;
-    size_t end = str_index(text, ' ', 5);
-    bool has_line = str_starts(text, STR("line ")) && colon < text.len &&
-                    str_to_u64(str_slice(text, 5, end < colon ? end : colon), INT32_MAX, &line);
-    if (has_line)
-        return err_set(e, why->code, "%s:%u:%s", file, (unsigned)line, why->msg + colon + 1);
-    return err_set(e, why->code, "%s: %s", file, why->msg);
+    if (f->line > 0)
+        return err_set(e, f->why.code, "%s:%zu: %s", file, f->line, f->why.msg);
+    return err_set(e, f->why.code, "%s: %s", file, f->why.msg);
 }
 
 static enum err_code find_format(const char *file, enum format *ret, struct err *e)
@@ -172,7 +166,7 @@ static bool is_blank(struct str text)
 enum err_code file_tree_parse(struct str text, file_tree_wants_fn wants, struct report *r,
                               json_t **tree, struct value_lines **lines, struct err *e)
 {
-    struct err why = {0};
+    struct text_fault fault = {0};
     struct expansion expansion = {r, wants};
     enum format format = FORMAT_YAML;
     json_t *value = NULL;
@@ -185,17 +179,20 @@ enum err_code file_tree_parse(struct str text, file_tree_wants_fn wants, struct 
     if (rc != ERR_OK)
         return rc;
     text = text_encoding_strip_bom(text);
-    if (text_encoding_check(text, &why) != ERR_OK)
-        return parse_failed(r->file, &why, e);
-    if (is_blank(text))
+    if (text_encoding_find_fault(text, &fault))
+        return parse_failed(r->file, &fault, e);
+    if (is_blank(text)) {
         value = json_null();
-    else if (format == FORMAT_JSON || yaml_is_json(text))
-        value = json_document_parse(text, on_scalar, &expansion, lines, &why);
-    else
-        value = yaml_parse(text, on_scalar, &expansion, lines, &why);
+    } else if (format == FORMAT_JSON || yaml_is_json(text)) {
+        value = json_document_parse(text, on_scalar, &expansion, lines, &fault.why);
+        if (value == NULL)
+            (void)json_exact_find_fault(text, &fault);
+    } else {
+        value = yaml_parse_located(text, on_scalar, &expansion, lines, &fault);
+    }
     if (value == NULL) {
-        site_shapes_explain_yaml(text, &why);
-        return parse_failed(r->file, &why, e);
+        site_shapes_explain_yaml(text, &fault);
+        return parse_failed(r->file, &fault, e);
     }
     *tree = value;
     return ERR_OK;

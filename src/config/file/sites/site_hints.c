@@ -172,6 +172,27 @@ static const char *where_to_write(const struct subject *s, const struct site_exa
     return s->in_policies ? "outside policies, " : "";
 }
 
+/* Returns true for an integer with one of the units, such as 30s. */
+static bool is_amount(struct str text, struct str units)
+{
+    size_t digits = 0;
+    while (digits < text.len && text.p[digits] >= '0' && text.p[digits] <= '9')
+        digits++;
+    return digits > 0 && digits < text.len && str_has_item(units, str_skip(text, digits));
+}
+
+/* Returns the user's duration or size if example is one too; otherwise example. */
+static struct str keep_amount(struct str example, const json_t *given)
+{
+    static const char *const units[] = {"ms, s, m, h", "KB, MB, GB"};
+    for (size_t i = 0; i < ARRAY_LEN(units); i++) {
+        if (is_amount(example, str_of(units[i])) &&
+            is_amount(json_text_str(given), str_of(units[i])))
+            return json_text_str(given);
+    }
+    return example;
+}
+
 /* Returns false if row is NULL. */
 static bool say_example(char **message, const struct subject *s,
                         const struct site_examples_row *row)
@@ -184,8 +205,12 @@ static bool say_example(char **message, const struct subject *s,
     if (row->note != NULL)
         say(message, "%s", row->note);
     if (row->line != NULL) {
-        say(message, "%swrite %.*s%s", where_to_write(s, row),
-            STR_ARG(str_eq(name, setting) ? s->key : setting), row->line + setting.len);
+        /* The setting's own value is the one that is wrong. */
+        const bool is_own = str_eq(name, setting);
+        const struct str value = keep_amount(
+            str_skip(str_of(row->line), setting.len + strlen(": ")), is_own ? NULL : s->value);
+        say(message, "%swrite %.*s: %.*s", where_to_write(s, row),
+            STR_ARG(is_own ? s->key : setting), STR_ARG(value));
     }
     if (row->address != NULL)
         say(message, "below sites, write %s", row->address);
@@ -314,14 +339,12 @@ static void rephrase(char **message, json_t *text)
 /* The decoders of resources do not know the values that only sites accept. */
 static void add_site_values(struct model_problem *p, const struct subject *s)
 {
-    const char *fields = strstr(p->text, ": ");
     if (p->cause == MODEL_CAUSE_NO_NUMBER && fields_is_spelling("rateLimit", s->key))
         rephrase(&p->text, json_sprintf("expected a rate, got %s", scalar_type_name(s->value)));
-    else if (p->code == MODEL_PROBLEM_UNKNOWN_FIELD && fields != NULL &&
+    else if (p->code == MODEL_PROBLEM_UNKNOWN_FIELD && p->cause != MODEL_CAUSE_TYPO &&
              fields_is_spelling("auth", s->key) && !s->in_policies &&
              s->inner.len == s->last.len + 1)
-        rephrase(&p->text, json_sprintf("%.*s: users, usersFile, keys,%s", (int)(fields - p->text),
-                                        p->text, fields + 1));
+        say(&p->text, "a site also has users, usersFile and keys");
 }
 
 /* YAML reads 1 as a number, and {client} as a map. */
@@ -375,19 +398,12 @@ static void hide_credential(struct model_problem *p, const struct subject *s)
         p->path[s->inner.p + strcspn(s->inner.p, ": =") - p->path] = '\0';
 }
 
-/* Returns what follows "FILE:LINE: ". */
-static struct str after_line(const struct report *r, const char *location)
-{
-    const bool has_file = str_starts(str_of(location), str_of(r->file));
-    const char *end = has_file ? strstr(location + strlen(r->file), ": ") : NULL;
-    return str_of(end != NULL ? end + 2 : "");
-}
-
 void site_hints_add(json_t *sites, struct report *r)
 {
     for (size_t i = 0; i < r->problems.n; i++) {
         struct model_problem *p = &r->problems.v[i];
-        const struct str path = after_line(r, p->path);
+        const size_t key_at = r->parts[i].key_at;
+        const struct str path = str_of(key_at > 0 ? p->path + key_at : "");
         if (str_starts(path, STR("sites."))) {
             const struct subject s = find_subject(sites, str_skip(path, strlen("sites")));
             if (p->code == REPORT_UNKNOWN_KEY)

@@ -1,5 +1,5 @@
-/* Site hints: add the line to write to errors about unknown keys and wrong values. A hint never
- * quotes a value of the file, which may be a password. */
+/* Site hints: add the line to write to errors about unknown keys and wrong values. A hint keeps
+ * a duration or a size. It quotes no other value of the file, which may be a password. */
 #ifndef CONFIG_FILE_SITES_SITE_HINTS_H
 #define CONFIG_FILE_SITES_SITE_HINTS_H
 

@@ -5,22 +5,21 @@
 #include "config/file/sites/site_block.h"
 #include "core/base/buf.h"
 #include "core/codec/json/json.h"
-#include "core/codec/yaml/yaml_mistakes.h"
 
 enum { STATUS_MIN = 200, STATUS_MAX = 599, GLOB_MAX = 256 };
 
-void site_shapes_explain_yaml(struct str text, struct err *e)
+void site_shapes_explain_yaml(struct str text, struct text_fault *f)
 {
-    const struct err plain = *e;
+    const struct err plain = f->why;
     if (!str_starts(text, STR("sites:")) && !str_contains(text, STR("\nsites:")))
         return;
-    if (strstr(plain.msg, YAML_MISTAKES_BELOW_VALUE) != NULL) {
-        (void)err_set(e, plain.code,
+    if (f->kind == TEXT_FAULT_BELOW_VALUE) {
+        (void)err_set(&f->why, plain.code,
                       "%s; below a host or path with settings, write upstream: localhost:3000, "
                       "folder: ./public or module: ./app.ts",
                       plain.msg);
-    } else if (strstr(plain.msg, YAML_MISTAKES_STAR) != NULL) {
-        (void)err_set(e, plain.code,
+    } else if (f->kind == TEXT_FAULT_STAR) {
+        (void)err_set(&f->why, plain.code,
                       "%s; write \"*.example.com\" for hosts, and ~/.*\\.css for the paths with "
                       "an extension",
                       plain.msg);

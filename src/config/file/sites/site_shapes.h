@@ -4,9 +4,10 @@
 #define CONFIG_FILE_SITES_SITE_SHAPES_H
 
 #include "config/file/report.h"
+#include "core/codec/text_fault.h"
 
 /* Appends an example to the YAML error of a file, if its text has sites. */
-void site_shapes_explain_yaml(struct str text, struct err *e);
+void site_shapes_explain_yaml(struct str text, struct text_fault *f);
 
 /* A setting that stands beside the hosts. */
 bool site_shapes_report_setting(const char *key, const json_t *value, const char *place,

@@ -12,6 +12,7 @@
 #include "core/base/mem.h"
 #include "core/base/utf8.h"
 #include "core/base/vec.h"
+#include "core/codec/json/json_internal.h"
 #include "core/codec/text_encoding.h"
 
 static void *allocate(size_t size)
@@ -27,21 +28,15 @@ void json_text_init(void)
     json_set_alloc_funcs(allocate, free);
 }
 
-static enum err_code error_at(struct str text, size_t at, const char *reason, struct err *e)
+static void fault_at(struct str text, size_t at, const char *reason, struct text_fault *f)
 {
-    int line = 1;
+    size_t line = 1;
     size_t begin = 0;
     for (size_t lf = str_index(text, '\n', 0); lf < at; lf = str_index(text, '\n', begin)) {
         begin = lf + 1;
         line++;
     }
-    return err_set(e, ERR_INVALID, "line %d column %zu: %s", line, at - begin + 1, reason);
-}
-
-/* jansson treats a NUL as the end of the input and ignores the rest. */
-static enum err_code reject_nul(struct str text, struct err *e)
-{
-    return str_index(text, '\0', 0) == text.len ? ERR_OK : text_encoding_check(text, e);
+    text_fault_set(f, line, at - begin + 1, "%s", reason);
 }
 
 static json_t *load(struct str text, json_error_t *error)
@@ -207,10 +202,11 @@ static const char *hint(const json_error_t *error)
     return "";
 }
 
-json_t *json_text_parse(struct str text, struct err *e)
+json_t *json_text_parse_located(struct str text, struct text_fault *f)
 {
     text = text_encoding_strip_bom(text);
-    if (reject_nul(text, e) != ERR_OK)
+    /* jansson treats a NUL as the end of the input and ignores the rest. */
+    if (str_index(text, '\0', 0) < text.len && text_encoding_find_fault(text, f))
         return NULL;
     json_error_t error;
     size_t bad = text.len;
@@ -218,11 +214,21 @@ json_t *json_text_parse(struct str text, struct err *e)
     if (value == NULL && json_error_code(&error) == json_error_numeric_overflow)
         value = load_with_reals(text, &error, &bad);
     if (bad < text.len) {
-        (void)error_at(text, bad, "integer would lose precision: write it as a string", e);
+        fault_at(text, bad, "integer would lose precision: write it as a string", f);
     } else if (value == NULL) {
-        (void)err_set(e, ERR_INVALID, "line %d column %d: %s%s", error.line, error.column,
-                      reason(&error), hint(&error));
+        text_fault_set(f, error.line > 0 ? (size_t)error.line : 0,
+                       error.column > 0 ? (size_t)error.column : 0, "%s%s", reason(&error),
+                       hint(&error));
     }
+    return value;
+}
+
+json_t *json_text_parse(struct str text, struct err *e)
+{
+    struct text_fault f;
+    json_t *value = json_text_parse_located(text, &f);
+    if (value == NULL)
+        (void)err_set(e, ERR_INVALID, "line %zu column %zu: %s", f.line, f.column, f.why.msg);
     return value;
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/codec/json/json.h"
+#include "core/codec/json/json_internal.h"
 
 enum { WRITTEN_MAX = 64 };
 
@@ -73,7 +74,7 @@ static size_t token_end(struct str text, size_t i)
     return end;
 }
 
-enum err_code json_exact_check(struct str text, struct err *e)
+static bool find_altered(struct str text, struct text_fault *ret)
 {
     size_t line = 1;
     size_t line_start = 0;
@@ -83,12 +84,24 @@ enum err_code json_exact_check(struct str text, struct err *e)
             line++;
             line_start = end;
         } else if (is_one_of(text.p[i], "-0123456789") && !is_kept(str_slice(text, i, end))) {
-            return err_set(e, ERR_INVALID,
-                           "line %zu column %zu: number would lose precision: write it as a string",
-                           line, i - line_start + 1);
+            text_fault_set(ret, line, i - line_start + 1,
+                           "number would lose precision: write it as a string");
+            return true;
         }
     }
-    return ERR_OK;
+    return false;
+}
+
+enum err_code json_exact_check(struct str text, struct err *e)
+{
+    struct text_fault f;
+    return find_altered(text, &f) ? text_fault_describe(&f, e) : ERR_OK;
+}
+
+bool json_exact_find_fault(struct str text, struct text_fault *ret)
+{
+    json_auto_t *value = json_text_parse_located(text, ret);
+    return value == NULL || find_altered(text, ret);
 }
 
 json_t *json_exact_parse(struct str text, struct err *e)

@@ -65,7 +65,7 @@ struct parse {
     value_scalar_fn on_scalar;
     void *user;
     struct str text;
-    struct err err;
+    struct text_fault fault;
     struct value_lines *lines;
     struct frames stack;
     struct anchors anchors;
@@ -95,7 +95,7 @@ static int line_of(const yaml_event_t *event)
 
 static bool fail(struct parse *p, const yaml_event_t *event, const char *text)
 {
-    (void)err_set(&p->err, ERR_INVALID, "line %d: %s", line_of(event), text);
+    text_fault_set(&p->fault, (size_t)line_of(event), 0, "%s", text);
     return false;
 }
 
@@ -122,10 +122,9 @@ static bool begin_value(struct parse *p, const yaml_event_t *event)
 {
     const struct frame *f = top(p);
     if (++p->nodes > p->nodes_max) {
-        (void)err_set(
-            &p->err, ERR_INVALID,
-            "line %d: the document is too large: YAML may have %zu values, JSON any number",
-            line_of(event), p->nodes_max);
+        text_fault_set(&p->fault, (size_t)line_of(event), 0,
+                       "the document is too large: YAML may have %zu values, JSON any number",
+                       p->nodes_max);
         return false;
     }
     if (f == NULL) {
@@ -201,8 +200,8 @@ static bool read_key(struct parse *p, const yaml_event_t *event)
     bool merging = event->data.scalar.plain_implicit != 0 && str_eq(key, STR("<<"));
     if (json_object_get(f->value, (const char *)event->data.scalar.value) != NULL ||
         (merging && f->merges != NULL)) {
-        (void)err_set(&p->err, ERR_INVALID, "line %d: key \"%.*s\" appears twice", line_of(event),
-                      STR_ARG(key));
+        text_fault_set(&p->fault, (size_t)line_of(event), 0, "key \"%.*s\" appears twice",
+                       STR_ARG(key));
         return false;
     }
     f->merging = merging;
@@ -255,7 +254,7 @@ static bool has_type(const json_t *value, const yaml_char_t *tag)
     }
 }
 
-/* Resolves a scalar to a value. Returns NULL with p->err set on failure. */
+/* Resolves a scalar to a value. Returns NULL with p->fault set on failure. */
 static json_t *resolve_scalar(struct parse *p, const yaml_event_t *event, struct str text)
 {
     const char *problem = NULL;
@@ -296,8 +295,8 @@ static bool on_scalar_event(struct parse *p, const yaml_event_t *event)
     struct str text = {(const char *)event->data.scalar.value, event->data.scalar.length};
     char *replaced = NULL;
     if (p->on_scalar != NULL &&
-        !p->on_scalar(p->user, p->path, line_of(event), text, &replaced, &p->err)) {
-        assert(p->err.code != ERR_OK);
+        !p->on_scalar(p->user, p->path, line_of(event), text, &replaced, &p->fault.why)) {
+        assert(p->fault.why.code != ERR_OK);
         free(replaced);
         return false;
     }
@@ -348,9 +347,8 @@ static bool open_frame(struct parse *p, const yaml_event_t *event, json_t *value
     vec_push(&p->stack, frame);
     if (p->stack.n <= DEPTH_MAX)
         return true;
-    (void)err_set(&p->err, ERR_INVALID,
-                  "line %d: the document is nested too deeply: YAML may have %d levels",
-                  line_of(event), DEPTH_MAX);
+    text_fault_set(&p->fault, (size_t)line_of(event), 0,
+                   "the document is nested too deeply: YAML may have %d levels", DEPTH_MAX);
     return false;
 }
 
@@ -456,9 +454,9 @@ static bool check_directives(struct parse *p)
         unsigned line = 1;
         for (size_t i = 0; i < at; i++)
             line += text.p[i] == '\n' ? 1 : 0;
-        (void)err_set(&p->err, ERR_INVALID,
-                      "line %u: YAML may have %d %%TAG directives of up to %d bytes each", line,
-                      DIRECTIVES_MAX, DIRECTIVE_BYTES_MAX);
+        text_fault_set(&p->fault, line, 0,
+                       "YAML may have %d %%TAG directives of up to %d bytes each", DIRECTIVES_MAX,
+                       DIRECTIVE_BYTES_MAX);
         return false;
     }
     return true;
@@ -480,7 +478,7 @@ static bool run(struct parse *p)
     while (ok && !p->done) {
         yaml_event_t event;
         if (yaml_parser_parse(&p->parser, &event) == 0) {
-            yaml_error_explain(&p->parser, p->text, &p->err);
+            yaml_error_explain(&p->parser, p->text, &p->fault);
             return false;
         }
         if (event.type < ARRAY_LEN(handlers) && handlers[event.type] != NULL)
@@ -510,8 +508,8 @@ struct options {
     bool is_exact;
 };
 
-static json_t *parse_text(struct str text, struct options o, struct value_lines **lines,
-                          struct err *e)
+static json_t *parse_located(struct str text, struct options o, struct value_lines **lines,
+                             struct text_fault *fault)
 {
     struct parse p = {.on_scalar = o.on_scalar,
                       .user = o.user,
@@ -533,8 +531,7 @@ static json_t *parse_text(struct str text, struct options o, struct value_lines 
     if (!ok) {
         json_decref(p.root);
         value_lines_destroy(p.lines);
-        if (e != NULL)
-            *e = p.err;
+        *fault = p.fault;
         return NULL;
     }
     if (lines != NULL) {
@@ -542,6 +539,23 @@ static json_t *parse_text(struct str text, struct options o, struct value_lines 
         *lines = p.lines;
     }
     return p.root != NULL ? p.root : json_null();
+}
+
+static json_t *parse_text(struct str text, struct options o, struct value_lines **lines,
+                          struct err *e)
+{
+    struct text_fault fault;
+    json_t *value = parse_located(text, o, lines, &fault);
+    if (value == NULL)
+        (void)text_fault_describe(&fault, e);
+    return value;
+}
+
+json_t *yaml_parse_located(struct str text, value_scalar_fn on_scalar, void *user,
+                           struct value_lines **lines, struct text_fault *fault)
+{
+    return parse_located(text, (struct options){YAML_NODES_MAX, false, on_scalar, user, true},
+                         lines, fault);
 }
 
 json_t *yaml_parse(struct str text, value_scalar_fn on_scalar, void *user,

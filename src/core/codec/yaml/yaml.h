@@ -7,6 +7,7 @@
 
 #include "core/base/err.h"
 #include "core/codec/json/value_lines.h"
+#include "core/codec/text_fault.h"
 
 enum { YAML_NODES_MAX = 100000 };
 
@@ -25,7 +26,12 @@ enum { YAML_NODES_MAX = 100000 };
 json_t *yaml_parse(struct str text, value_scalar_fn on_scalar, void *user,
                    struct value_lines **lines, struct err *e) __attribute__((warn_unused_result));
 
-/* The same for a local file, with one more node for every 4 bytes of text. */
+/* The same, with the error as data. */
+json_t *yaml_parse_located(struct str text, value_scalar_fn on_scalar, void *user,
+                           struct value_lines **lines, struct text_fault *fault)
+    __attribute__((warn_unused_result));
+
+/* Like yaml_parse() for a local file, with one more node for every 4 bytes of text. */
 json_t *yaml_parse_large_exact(struct str text, struct err *e) __attribute__((warn_unused_result));
 
 /* The same for the file of another program: a long fraction is rounded. */

@@ -4,7 +4,8 @@
 
 #include "core/base/container.h"
 #include "core/base/utf8.h"
-#include "core/codec/yaml/yaml_mistakes.h"
+
+#define BELOW_VALUE "a key cannot have both a value and keys below it"
 
 /* Converts a character index, as in libyaml's marks, to a byte offset. */
 static size_t offset_of(struct str text, size_t characters)
@@ -32,19 +33,43 @@ static bool is_indented_with_tab(struct str text, size_t at)
     return at < text.len && text.p[at] == '\t';
 }
 
-/* Returns true if this line or the previous one has a no-break space, typically pasted from a web
- * page. YAML does not treat it as a space, so the error may surface a line later. Moves *line to
- * the line that has it. */
+static size_t indent_of(struct str text, size_t begin)
+{
+    size_t end = begin;
+    while (end < text.len && text.p[end] == ' ')
+        end++;
+    return end - begin;
+}
+
+/* The line must end in a line feed. */
+static bool is_blank_or_comment(struct str text, size_t begin)
+{
+    return strchr("#\r\n", text.p[begin + indent_of(text, begin)]) != NULL;
+}
+
+static bool line_has_no_break_space(struct str text, size_t begin)
+{
+    return str_contains(str_slice(text, begin, str_index(text, '\n', begin)), STR("\xc2\xa0"));
+}
+
+/* Returns true if this line, or the last one before it that is no comment, has a no-break space,
+ * typically pasted from a web page. YAML does not treat it as a space, so the error may surface at
+ * the next key. Moves *line to the line that has it. */
 static bool has_no_break_space(struct str text, size_t at, unsigned *line)
 {
-    const size_t begin = line_begin(text, at);
-    const size_t before = begin > 0 ? line_begin(text, begin - 1) : 0;
-    const struct str space = STR("\xc2\xa0");
-    if (str_contains(str_slice(text, begin, str_index(text, '\n', begin)), space))
+    unsigned skipped = 0;
+    at = line_begin(text, at);
+    if (line_has_no_break_space(text, at))
         return true;
-    if (!str_contains(str_slice(text, before, begin), space))
+    do {
+        if (at == 0)
+            return false;
+        at = line_begin(text, at - 1);
+        skipped++;
+    } while (is_blank_or_comment(text, at));
+    if (!line_has_no_break_space(text, at))
         return false;
-    *line -= 1;
+    *line -= skipped;
     return true;
 }
 
@@ -62,37 +87,31 @@ static bool is_escape_error(const char *problem)
     return false;
 }
 
-static size_t indent_of(struct str text, size_t begin)
-{
-    size_t end = begin;
-    while (end < text.len && text.p[end] == ' ')
-        end++;
-    return end - begin;
-}
-
 /* Returns true if the line at begin is indented further than the last one that is no comment. */
 static bool is_indented_further(struct str text, size_t begin)
 {
     for (size_t at = begin; at > 0;) {
         at = line_begin(text, at - 1);
-        if (strchr("#\r\n", text.p[at + indent_of(text, at)]) == NULL)
+        if (!is_blank_or_comment(text, at))
             return indent_of(text, at) < indent_of(text, begin);
     }
     return false;
 }
 
-/* Returns what to write instead of a wrong shape, or problem. It may move *line. No message quotes
+/* Returns what to write instead of a wrong shape, or problem. It may set *line and *kind. No message quotes
  * the text, which may be a password. */
 static const char *explain_shape(const yaml_parser_t *parser, struct str text, const char *problem,
-                                 unsigned *line)
+                                 unsigned *line, enum text_fault_kind *kind)
 {
     static const char too_deep[] =
-        YAML_MISTAKES_BELOW_VALUE ": indent this line less, or give the value above a key";
+        BELOW_VALUE ": indent this line less, or give the value above a key";
     const size_t at = offset_of(text, parser->problem_mark.index);
     const size_t begin = line_begin(text, at);
     const struct str before = str_trim(str_slice(text, begin, at));
-    if (str_eq(str_of(parser->context), STR("while scanning an alias")))
-        return YAML_MISTAKES_STAR;
+    if (str_eq(str_of(parser->context), STR("while scanning an alias"))) {
+        *kind = TEXT_FAULT_STAR;
+        return "text that begins with * needs quotes";
+    }
     if (strcmp(problem, "could not find expected ':'") == 0) {
         *line = (unsigned)parser->context_mark.line + 1;
         return "expected a colon and a space after the key: write KEY: VALUE";
@@ -100,57 +119,59 @@ static const char *explain_shape(const yaml_parser_t *parser, struct str text, c
     if (strcmp(problem, "mapping values are not allowed in this context") == 0) {
         if (str_contains(before, STR(": ")))
             return "two keys on one line: write KEY: {KEY: VALUE}, or put the value in quotes";
+        *kind = TEXT_FAULT_BELOW_VALUE;
         return is_indented_further(text, begin) ? too_deep
-                                                : YAML_MISTAKES_BELOW_VALUE
+                                                : BELOW_VALUE
                    ": write the line above as KEY: VALUE";
     }
     if (strcmp(problem, "did not find expected key") != 0 || before.len > 0)
         return problem;
-    return is_indented_further(text, begin)
-               ? too_deep
-               : "expected a key: write KEY: VALUE, indented like the other keys of its map";
+    if (!is_indented_further(text, begin))
+        return "expected a key: write KEY: VALUE, indented like the other keys of its map";
+    *kind = TEXT_FAULT_BELOW_VALUE;
+    return too_deep;
 }
 
 static void explain_at(const yaml_parser_t *parser, struct str text, const char *problem,
-                       struct err *e)
+                       struct text_fault *f)
 {
     unsigned line = (unsigned)parser->problem_mark.line + 1;
     const size_t at = offset_of(text, parser->problem_mark.index);
     const char c = at < text.len ? text.p[at] : '\0';
     if (c == '{' && at > 0 && text.p[at - 1] == '$') {
-        (void)err_set(e, ERR_INVALID, "line %u: ${...} within {} or [] needs quotes: \"${...}\"",
-                      line);
+        text_fault_set(f, line, 0, "${...} within {} or [] needs quotes: \"${...}\"");
     } else if (parser->flow_level == 0 && is_indented_with_tab(text, at)) {
-        (void)err_set(e, ERR_INVALID, "line %u: tab in indentation: use spaces", line);
+        text_fault_set(f, line, 0, "tab in indentation: use spaces");
     } else if (str_starts(str_skip(text, at), STR("```"))) {
-        (void)err_set(e, ERR_INVALID, "line %u: remove the Markdown code fence", line);
+        text_fault_set(f, line, 0, "remove the Markdown code fence");
     } else if (has_no_break_space(text, at, &line)) {
-        (void)err_set(e, ERR_INVALID, "line %u: a no-break space (U+00A0): write a space", line);
+        text_fault_set(f, line, 0, "a no-break space (U+00A0): write a space");
     } else if (strcmp(problem, "found character that cannot start any token") == 0) {
-        (void)err_set(e, ERR_INVALID, "line %u: %s cannot begin a value: put the value in quotes",
-                      line, c == '\t' ? "a tab" : (char[]){'"', c, '"', '\0'});
+        text_fault_set(f, line, 0, "%s cannot begin a value: put the value in quotes",
+                       c == '\t' ? "a tab" : (char[]){'"', c, '"', '\0'});
     } else if (is_escape_error(problem)) {
-        (void)err_set(
-            e, ERR_INVALID,
-            "line %u: %s: within double quotes a backslash is written \\\\, within single "
-            "quotes as it is",
-            line, problem);
+        text_fault_set(f, line, 0,
+                       "%s: within double quotes a backslash is written \\\\, within single "
+                       "quotes as it is",
+                       problem);
     } else {
-        problem = explain_shape(parser, text, problem, &line);
-        (void)err_set(e, ERR_INVALID, "line %u: %s", line, problem);
+        enum text_fault_kind kind = TEXT_FAULT_OTHER;
+        problem = explain_shape(parser, text, problem, &line, &kind);
+        text_fault_set(f, line, 0, "%s", problem);
+        f->kind = kind;
     }
 }
 
-void yaml_error_explain(const yaml_parser_t *parser, struct str text, struct err *e)
+void yaml_error_explain(const yaml_parser_t *parser, struct str text, struct text_fault *f)
 {
     const char *problem = parser->problem != NULL ? parser->problem : "not YAML";
     if (parser->error != YAML_READER_ERROR) {
-        explain_at(parser, text, problem, e);
+        explain_at(parser, text, problem, f);
         return;
     }
     /* libyaml reports no line number for invalid UTF-8. */
     unsigned line = 1;
     for (size_t i = 0; i < parser->problem_offset && i < text.len; i++)
         line += text.p[i] == '\n' ? 1 : 0;
-    (void)err_set(e, ERR_INVALID, "line %u: %s", line, problem);
+    text_fault_set(f, line, 0, "%s", problem);
 }

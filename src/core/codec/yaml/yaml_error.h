@@ -4,10 +4,10 @@
 
 #include <yaml.h>
 
-#include "core/base/err.h"
 #include "core/base/str.h"
+#include "core/codec/text_fault.h"
 
-/* Sets e to "line 3: ..." for the error that parser found in text. */
-void yaml_error_explain(const yaml_parser_t *parser, struct str text, struct err *e);
+/* Fills f with the error that parser found in text. */
+void yaml_error_explain(const yaml_parser_t *parser, struct str text, struct text_fault *f);
 
 #endif
