@@ -44,6 +44,15 @@ static json_t *add_route(const struct builder *s, const char *name, unsigned met
     return route;
 }
 
+/* Kong's template may name a capture that the closed path lacks, which the server rejects. */
+static void drop_template(json_t *route)
+{
+    json_t *policies = json_object_get(route, "policies");
+    json_t *rewrite = json_object_get(policies, "rewrite");
+    if (json_object_del(rewrite, "path") == 0 && json_object_size(rewrite) == 0)
+        (void)json_object_del(policies, "rewrite");
+}
+
 static json_t *add_copy(const struct builder *s, struct kong_route *source, unsigned methods,
                         const struct kong_route_target *target, bool is_closed)
 {
@@ -59,6 +68,8 @@ static json_t *add_copy(const struct builder *s, struct kong_route *source, unsi
                                                    : json_incref(source->fields));
     if (target->rewrite.len > 0) {
         json_put_str(kong_json_section(route, "policies.rewrite"), "path", target->rewrite);
+    } else if (is_closed) {
+        drop_template(route);
     }
     if (is_closed)
         kong_namespace_close(route);
