@@ -211,3 +211,15 @@ test('invalid files are rejected with the error location', () => {
         assert.match(stderr, error);
     }
 });
+
+test('the server checks the output', () => {
+    const specification = JSON.stringify({
+        openapi: '3.0.0', info: { title: 'shop', version: '1' }, servers: [{ url: 'http://127.0.0.1:1' }],
+        components: { securitySchemes: { token: { type: 'http', scheme: 'bearer' } } }, security: [{ token: [] }],
+        paths: { '/orders': { get: { responses: { 200: { description: 'ok' } } } } },
+    });
+    assert.equal(convert(specification, '--issuer', 'https://id.localhost', '--audience', 'shop').status, 0);
+    const { status, stderr, made } = convert(specification, '--issuer', 'https://accounts.google.com', '--audience', 'shop');
+    assert.deepEqual([status, made.routes.length > 0], [1, true], stderr);
+    assert.match(stderr, /accept:public_issuer[^]*the server rejects the output/);
+});
