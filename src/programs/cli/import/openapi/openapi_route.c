@@ -106,6 +106,10 @@ static void add_tags(struct openapi_operation *op)
     const json_t *given = json_object_get(op->node.json, "tags");
     json_t *seen = json_object();
     json_t *tags = json_array();
+    const json_t *auth = json_object_get(op->policies, "auth");
+    /* The groups only tell the schemes apart, and the operation is meant to be open. */
+    if (json_get_bool(auth, "optional") && json_object_get(auth, "groups") != NULL)
+        json_push(tags, json_string("accept:groups_optional"));
     json_put_bool(seen, json_string_value(op->pass->tag), true);
     if (json_get_bool(op->node.json, "deprecated")) {
         json_put_bool(seen, "deprecated", true);
@@ -180,8 +184,8 @@ static void convert(struct openapi_operation *op, const struct openapi_path *pat
     if (!op->pass->options->mock)
         openapi_server_add(op);
     openapi_parameters_describe(op, &parameters);
-    add_tags(op);
     openapi_security_add(op);
+    add_tags(op);
     openapi_validate_add(op, &parameters);
     if (op->pass->options->mock)
         openapi_mock_add(op);
