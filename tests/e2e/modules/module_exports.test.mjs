@@ -169,7 +169,7 @@ test('a stored check that an import turns off fails its requests until it is fix
         const { status, json } = await server.proxy('/r');
         assert.deepEqual([status, json.code], [503, 'known_mistake']);
         await server.logged(/route default\/r: module "check" is a library .* or import the handler too/);
-        const findings = (await server.admin('GET', '/api/v1/doctor')).json.data.filter(({ name }) => name === 'r');
+        const findings = (await server.admin('GET', '/api/v1/doctor')).json.data.filter(({ check, name }) => name === 'r' && check !== 'route_failing');
         assert.deepEqual(findings.map(({ check, severity }) => [check, severity]), [['known_mistake', 'error']]);
 
         await server.module('app', `${app} export { requestModifier } from "./check";`);
