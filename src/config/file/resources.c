@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/file/env_file.h"
 #include "config/file/file_text.h"
 #include "config/file/keys/key_names.h"
 #include "config/file/keys/text_checks.h"
-#include "config/file/load/env_file.h"
 #include "config/model/declared_secrets.h"
 #include "config/model/fields/fields.h"
 #include "config/model/fields/scalar.h"

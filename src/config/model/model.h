@@ -349,8 +349,7 @@ struct model_route {
     struct model_strings skip_modules; /* those of the namespace that do not run here */
     json_t *guards;                    /* see guard_modules.h; NULL: off */
     size_t namespace_module_count;     /* only in a view of namespace_modules.h */
-    bool is_early_view; /* likewise: the modules after the guards are only libraries */
-    int64_t rate_limit; /* requests per rate_period_ns; 0: no limit */
+    int64_t rate_limit;                /* requests per rate_period_ns; 0: no limit */
     int64_t rate_period_ns;
     int64_t rate_burst;     /* 0: same as rate_limit */
     int64_t rate_scope;     /* enum rate_scope */

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/file/env_file.h"
 #include "config/file/load/env_expand.h"
-#include "config/file/load/env_file.h"
 #include "config/file/load/used_variables.h"
 #include "config/file/load/wrangler_projects.h"
 #include "config/file/sites/site_shapes.h"

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "config/file/load/env_file.h"
+#include "config/file/env_file.h"
 #include "core/codec/json/json_access.h"
 
 static json_t *used;

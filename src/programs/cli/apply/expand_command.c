@@ -1,5 +1,5 @@
 /* The "expand" command: prints what the sites of a file stand for. */
-#include "config/file/load/env_file.h"
+#include "config/file/env_file.h"
 #include "config/file/load/resource_file.h"
 #include "config/model/operations/aliases.h"
 #include "core/base/container.h"

@@ -8,9 +8,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "config/file/env_file.h"
 #include "config/file/json_file.h"
 #include "config/file/load/entry_lines.h"
-#include "config/file/load/env_file.h"
 #include "config/file/load/module_bundles.h"
 #include "config/file/load/resource_file.h"
 #include "config/file/load/used_variables.h"

@@ -1,5 +1,5 @@
 /* "dgate plan": apply --dry-run under the name that Terraform gives it. */
-#include "config/file/load/env_file.h"
+#include "config/file/env_file.h"
 #include "core/base/container.h"
 #include "programs/cli/apply/offline_config.h"
 #include "programs/cli/apply/plan_effects.h"

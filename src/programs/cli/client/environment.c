@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "config/file/load/env_file.h"
+#include "config/file/env_file.h"
 #include "config/file/wrangler_file.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "config/file/load/env_file.h"
+#include "config/file/env_file.h"
 #include "config/file/wrangler_file.h"
 #include "core/base/file.h"
 #include "programs/cli/client/command.h"

@@ -9,8 +9,8 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "config/file/env_file.h"
 #include "config/file/keys/address.h"
-#include "config/file/load/env_file.h"
 #include "config/file/reload/server_socket.h"
 #include "core/base/container.h"
 #include "core/codec/hex.h"

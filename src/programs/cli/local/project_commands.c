@@ -1,6 +1,6 @@
 /* "dgate init" and "dgate test", which dgate-runtime implements. */
 #include "config/bundle/project_usage.h"
-#include "config/file/load/env_file.h"
+#include "config/file/env_file.h"
 #include "core/base/program_name.h"
 #include "programs/cli/client/command.h"
 #include "programs/cli/client/environment.h"

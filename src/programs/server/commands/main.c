@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "config/file/config.h"
-#include "config/file/load/env_file.h"
+#include "config/file/env_file.h"
 #include "config/file/reload/reload_result.h"
 #include "core/base/container.h"
 #include "core/base/log_tap.h"

@@ -1,4 +1,4 @@
-#include "config/file/load/env_file.h"
+#include "config/file/env_file.h"
 
 #include <stdio.h>
 #include <stdlib.h>

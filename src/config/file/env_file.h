@@ -1,8 +1,8 @@
 /* Environment file: the .env beside a configuration file. Local commands take from it the variables
  * whose absence would be an error. The file of a named environment replaces it in all commands, and
  * overrides defaults too. */
-#ifndef CONFIG_FILE_LOAD_ENV_FILE_H
-#define CONFIG_FILE_LOAD_ENV_FILE_H
+#ifndef CONFIG_FILE_ENV_FILE_H
+#define CONFIG_FILE_ENV_FILE_H
 
 #include "config/file/report.h"
 #include "core/base/file.h"
