@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 
 #include "config/file/file_text.h"
@@ -38,6 +39,12 @@ void env_file_select(const char *path)
 bool env_file_is_named(void)
 {
     return getenv(NAMED_PATH) != NULL;
+}
+
+struct str env_file_name(void)
+{
+    const struct str path = str_of(getenv(NAMED_PATH));
+    return path.len > 0 ? str_skip(path, str_after_last(path, '/') + strlen(".env.")) : path;
 }
 
 bool env_file_path(const char *config, char out[PATH_MAX])

@@ -17,6 +17,9 @@ void env_file_enable_secrets(void);
 void env_file_select(const char *path);
 bool env_file_is_named(void);
 
+/* Returns the name of that environment, or an empty string. */
+struct str env_file_name(void);
+
 /* Returns a new object with the variables of a file, or NULL. */
 json_t *env_file_read(const char *path, struct err *e) __attribute__((warn_unused_result));
 

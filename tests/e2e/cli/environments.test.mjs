@@ -89,6 +89,29 @@ test("a Worker's required secrets are declared", (t) => withGateway({ workers: 1
     assert.equal((await gateway.proxy('/', HOST)).text, 'right');
 }));
 
+test('several sets may declare a secret, and none prunes it', (t) => withGateway({ workers: 1 }, async (gateway) => {
+    const worker = (name, required) => JSON.stringify({ name, main: '../m.js', secrets: { required } });
+    const dir = npmProject(t, { 'a/wrangler.json': worker('a', ['TOKEN']), 'b/wrangler.json': worker('b', ['TOKEN']), 'm.js': SHOW });
+    const apply = (name) => run(dir, `apply -f ${name}/wrangler.json -n default --prune --admin ${gateway.adminUrl} --host http://${name}.test`);
+    await gateway.put('secret', { name: 'TOKEN', data: 'right' });
+    await apply('a');
+    await apply('b');
+    writeFiles(dir, { 'a/wrangler.json': worker('a', []) });
+    await apply('a');
+    assert.equal((await gateway.proxy('/', { headers: { Host: 'b.test' } })).text, 'right');
+}));
+
+test("reload rejects an environment that is not the server's", async (t) => {
+    const dir = npmProject(t, { '.env.staging': '' });
+    for (const [env, started] of [[{}, /started without --env/], [{ DGATE_NAMED_ENV_FILE: join(dir, '.env.staging') }, /started with --env staging/]]) {
+        await withGateway({ workers: 1 }, async (gateway) => {
+            writeFiles(gateway.dir, { '.env.staging': '', '.env.production': '' });
+            for (const option of ['', ' --dry-run']) assert.match(await run(gateway.dir, `reload ${gateway.file} --env production${option}`, 1), started);
+            await run(gateway.dir, `reload ${gateway.file} --env staging`, env.DGATE_NAMED_ENV_FILE ? 0 : 1);
+        }, { env });
+    }
+});
+
 test('--watch reverts with a role in one namespace', (t) => {
     const key = 'k'.repeat(32);
     return withGateway({ workers: 1, admin: { auth_method: 'key', key_auth: { keys: [key] } }, namespaces: [{ name: 'shop' }], domains: [{ name: 'shop', namespace: 'shop', patterns: ['app.test'] }] }, async (gateway) => {

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "config/file/load/env_file.h"
 #include "config/file/load/module_bundles.h"
 #include "config/file/reload/reload_socket.h"
 #include "core/base/container.h"
@@ -11,6 +12,7 @@
 #include "programs/cli/apply/plan_credentials.h"
 #include "programs/cli/apply/plan_effects.h"
 #include "programs/cli/client/command.h"
+#include "programs/cli/client/environment.h"
 #include "programs/cli/client/print.h"
 #include "programs/cli/local/server_file.h"
 #include "programs/cli/local/server_output.h"
@@ -75,6 +77,32 @@ static enum exit_status print_result(const struct server_file *f, const char *na
     return EXIT_STATUS_FAILED;
 }
 
+static enum exit_status no_server(const struct server_file *f)
+{
+    diag_error("no server runs with %s", f->path != NULL ? f->path : "the default configuration");
+    diag_hint("name the server's file with --config");
+    return EXIT_STATUS_UNREACHABLE;
+}
+
+/* A server keeps the environment of its start, so a reload with another one would not use it. */
+static enum exit_status check_environment(const struct server_file *f)
+{
+    const char *name = environment_name();
+    if (name == NULL)
+        return EXIT_STATUS_OK;
+    json_auto_t *preview = offline_config_preview(f->path);
+    if (preview == NULL)
+        return no_server(f);
+    const struct str running = json_text_member(preview, "environment");
+    const bool is_rejected = json_object_get(preview, "variables") == NULL; /* a reload says why */
+    if (is_rejected || str_eq(running, str_of(name)) || (running.len == 0 && !env_file_is_named()))
+        return EXIT_STATUS_OK;
+    diag_error("--env %s: the server was started %s%.*s", name,
+               running.len > 0 ? "with --env " : "without --env", STR_ARG(running));
+    diag_hint("nothing was changed; restart the server to change its environment");
+    return EXIT_STATUS_FAILED;
+}
+
 /* Sets *is_rejected to false if the server may use the new bundles. */
 static enum exit_status request(struct server_file *f, bool *is_rejected)
 {
@@ -82,11 +110,8 @@ static enum exit_status request(struct server_file *f, bool *is_rejected)
     if (!server_file_bundle(f, NULL))
         return print_outcome(name, RELOAD_RESULT_REJECTED);
     const int fd = reload_socket_connect(f->path, 0);
-    if (fd < 0) {
-        diag_error("no server runs with %s", name);
-        diag_hint("name the server's file with --config");
-        return EXIT_STATUS_UNREACHABLE;
-    }
+    if (fd < 0)
+        return no_server(f);
     json_auto_t *result = reload_socket_read(fd);
     (void)close(fd);
     *is_rejected = reload_result_outcome_of(result) == RELOAD_RESULT_REJECTED;
@@ -104,12 +129,8 @@ static void print_masked(void (*print)(const char *format, ...), const char *pre
 
 static enum exit_status preview(const struct server_file *f, struct plan_effects *p)
 {
-    if (json_object_update_new(p->input, offline_config_preview(f->path)) != 0) {
-        diag_error("no server runs with %s",
-                   f->path != NULL ? f->path : "the default configuration");
-        diag_hint("name the server's file with --config");
-        return EXIT_STATUS_UNREACHABLE;
-    }
+    if (json_object_update_new(p->input, offline_config_preview(f->path)) != 0)
+        return no_server(f);
     json_t *variables = json_object_get(p->input, "variables");
     const json_t *warnings = json_object_get(p->input, "warnings");
     const json_t *problems = json_object_get(p->input, "problems");
@@ -150,6 +171,9 @@ static enum exit_status reload(struct server_file *f, const struct arguments *a)
     struct err e = {0};
     bool is_rejected = true;
     (void)a;
+    const enum exit_status checked = check_environment(f);
+    if (checked != EXIT_STATUS_OK)
+        return checked;
     wrangler_tool_restore(f->path);
     if (f->own[DRY_RUN] != NULL)
         return dry_run(f);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/resource.h>
 
+#include "config/file/load/env_file.h"
 #include "config/file/load/module_bundles.h"
 #include "config/file/load/used_variables.h"
 #include "config/file/reload/reload_result.h"
@@ -276,6 +277,8 @@ json_t *config_reload_preview(const char *flag, const struct launch *l, int sett
     used_variables_add(variables);
     json_put(preview, "warnings", texts);
     json_put(preview, "variables", variables);
+    if (env_file_is_named())
+        json_put_str(preview, "environment", env_file_name());
     prepared_finish(&p);
     config_destroy(running.config);
     return preview;

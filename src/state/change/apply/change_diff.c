@@ -193,7 +193,8 @@ static bool compare(struct change_differences *d, struct str key, struct model_r
     }
     share_empty_policies(d, wanted);
     const bool same = is_same(wanted, stored);
-    const bool joins = wanted_set != NULL && !str_eq(str_of(set), *wanted_set);
+    const bool is_only_named = same && item != NULL && item->is_declared;
+    const bool joins = wanted_set != NULL && !is_only_named && !str_eq(str_of(set), *wanted_set);
     d->has_new_members = d->has_new_members || joins;
     if (!same || joins) {
         const struct model_ref ref = model_ref_of(wanted);

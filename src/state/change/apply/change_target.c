@@ -102,6 +102,7 @@ static void add(struct reader *d, struct model_resource *r, const char *path,
     buf_init(&key, STORE_KEY_MAX);
     const bool fits = model_key(&key, &ref);
     *item = (struct change_target_item){.resource = r, .path = mem_strdup(path)};
+    item->is_declared = r->kind == MODEL_SECRET && inherited != NULL;
     item->key = mem_dup(buf_str(&key).p, key.len);
     item->key_len = key.len;
     buf_finish(&key);

@@ -16,6 +16,7 @@ struct change_target_item {
     char *key;                       /* store key */
     size_t key_len;
     change_merge_mask stated; /* not in a restore: see change_merge_stated() */
+    bool is_declared;         /* a secret without a value: no set gains it by naming it */
     char *set;                /* restore only: its set; NULL: none */
 };
 
