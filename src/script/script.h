@@ -139,6 +139,7 @@ struct script_call_site {
     uint64_t program;    /* route_modules_fingerprint(); 0: none */
     struct str request;  /* request ID; "": none */
     struct str trace;    /* trace ID of the request; "": none */
+    struct str label;    /* of a log line: what people see of the module; "": its name */
 };
 
 /* A log line from or about a module. */

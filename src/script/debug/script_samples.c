@@ -52,6 +52,8 @@ static void find_code(struct source *s, const struct js_shard *shard, uint64_t v
             if (code->version != version)
                 continue;
             s->ns = r->ns;
+            if (code->file != NULL)
+                s->module = str_of(code->file);
             s->mappings = mappings_split(json_text_str(code->map));
             s->files = s->mappings.files.len > 0 ? json_text_parse(s->mappings.files, NULL) : NULL;
             return;
@@ -96,8 +98,8 @@ static json_t *describe(const struct source *s, const json_t *frame)
     const struct mappings_origin at =
         line > 0 ? mappings_find(&s->mappings, line, number_of(frame, "column"))
                  : (struct mappings_origin){-1, 0};
-    const struct str file =
-        utf8_cut(json_text_str(json_array_get(s->files, (size_t)at.file)), NAME_MAX_BYTES);
+    const struct str source = json_text_str(json_array_get(s->files, (size_t)at.file));
+    const struct str file = str_eq(source, s->module) ? STR("") : utf8_cut(source, NAME_MAX_BYTES);
     return json_pack("{s:o, s:o, s:o*, s:I}", "name", json_text_string(name_of(frame)), "hash",
                      json_text_string(str_slice(location, 0, str_index(location, ':', 0))), "url",
                      json_sprintf("%s/%.*s%s%.*s", s->ns, STR_ARG(s->module),

@@ -260,8 +260,10 @@ static void write_line(const struct script_vm *vm, const struct log_args *w)
     if (w->lengths[LOG_MODULE] > 0)
         from.module = text_of(w, LOG_MODULE);
     const struct script_module *module = logging_module(e, from.module);
-    if (module != NULL)
+    if (module != NULL) {
         from.module = script_module_name(module);
+        from.label = str_of(module->label);
+    }
     (void)source_location_parse(&location, module != NULL ? str_of(module->label) : from.module,
                                 &line.at);
     vm->host.log(vm->host.user, &from, &line);

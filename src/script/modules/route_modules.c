@@ -395,19 +395,19 @@ static bool is_tracked(const struct model_module *m)
     return strstr(js, "async") == NULL && !compiled_flag(m, "waits");
 }
 
-static bool mentions(const struct model_module *m, struct str name)
+static bool mentions(const struct script_module *u, struct str name)
 {
-    return str_contains(json_text_member(m->compiled, "js"), name);
+    return script_code_mentions(u->code, name);
 }
 
-static bool names_editor(const struct model_module *m)
+static bool names_editor(const struct script_module *u)
 {
     static const char *const names[] = {
         "HTMLRewriter", "editJson",    ".text()",     ".json()",       ".arrayBuffer()", ".bytes()",
         ".blob()",      ".formData()", ".getReader(", ".pipeThrough(", ".pipeTo(",
     };
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        if (mentions(m, str_of(names[i])))
+        if (mentions(u, str_of(names[i])))
             return true;
     }
     return false;
@@ -436,7 +436,7 @@ static bool reads_response(const struct route_modules *p, const struct model_mod
         const bool is_for_requests =
             exports(m, STR("requestModifier")) && !exports(m, STR("responseModifier"));
         const bool is_program = exports(m, STR("default")) && !imports_library(m) &&
-                                !mentions(m, STR("responseModifier"));
+                                !mentions(&p->modules[i], STR("responseModifier"));
         if (p->modules[i].reads_response && !(is_watched && (is_for_requests || is_program)))
             return true;
     }
@@ -449,7 +449,7 @@ static bool needs_whole_response(const struct script_module *u, const struct mod
     const bool can_wait = compiled_flag(m, "awaitsResponseBody");
     if (!u->reads_response) { /* trailers, and the body of a DGate 2 script, cannot wait */
         return !can_wait && !u->bounds_work &&
-               (mentions(m, STR("trailer")) || (is_script && mentions(m, STR("body"))));
+               (mentions(u, STR("trailer")) || (is_script && mentions(u, STR("body"))));
     }
     const bool is_declared = options_schema_of(m->compiled) != NULL; /* by x-buffers */
     return is_declared || !can_wait;
@@ -480,7 +480,6 @@ static void init_sharing(struct route_modules *p, const struct model_module *con
     bool shares_libraries = false;
     for (size_t i = 0; i < p->module_count; i++) {
         struct script_module *u = &p->modules[i];
-        u->code = script_code_acquire(p->realm, modules[i], strcmp(u->id, u->name) != 0);
         u->is_shared = modules[i]->scope == MODEL_MODULE_SCOPE_NAMESPACE && p->route[0] != '\0';
         shares_libraries |= (u->is_shared || u->site_key != NULL) && imports_library(modules[i]);
     }
@@ -522,18 +521,18 @@ static void init_modules(struct route_modules *p, const struct model_route *rout
         script_module_init(u, modules[i], &p->vm->limits, now);
         script_module_set_options(u, modules[i], options_of(route, modules[i]));
         script_sharing_identify(p->modules, i, modules[i], route);
+        u->code = script_code_acquire(p->realm, modules[i], strcmp(u->id, u->name) != 0);
         u->role = role_of(route, modules[i]);
         if (is_of_namespace(route, modules[i]))
             p->namespace_end = i + 1;
-        p->may_fetch_route |=
-            mentions(modules[i], STR("fetchRoute")) || mentions(modules[i], STR("fetchService"));
-        p->may_read_json |= mentions(modules[i], STR("readJson"));
-        p->may_edit_response = p->may_edit_response || names_editor(modules[i]);
-        p->may_retry |= mentions(modules[i], STR("retry"));
-        p->may_read_messages = p->may_read_messages || mentions(modules[i], STR("WebSocketPair")) ||
-                               mentions(modules[i], STR("watchMessages"));
-        p->may_await = p->may_await || mentions(modules[i], STR("async")) ||
-                       mentions(modules[i], STR("Promise")) || mentions(modules[i], STR("then"));
+        p->may_fetch_route |= mentions(u, STR("fetchRoute")) || mentions(u, STR("fetchService"));
+        p->may_read_json |= mentions(u, STR("readJson"));
+        p->may_edit_response = p->may_edit_response || names_editor(u);
+        p->may_retry |= mentions(u, STR("retry"));
+        p->may_read_messages = p->may_read_messages || mentions(u, STR("WebSocketPair")) ||
+                               mentions(u, STR("watchMessages"));
+        p->may_await = p->may_await || mentions(u, STR("async")) || mentions(u, STR("Promise")) ||
+                       mentions(u, STR("then"));
         p->has_wasm |= module_wasm_files(modules[i]->compiled) != NULL;
         p->start_awaits |= compiled_flag(modules[i], "waits");
         p->is_kept |= compiled_flag(modules[i], "runsTests");
@@ -740,8 +739,10 @@ static struct script_call_site site_of(const struct route_modules *p,
                                        const struct script_module *module)
 {
     struct script_call_site site = p->site;
-    if (module != NULL)
+    if (module != NULL) {
         site.module = script_module_name(module);
+        site.label = str_of(module->label);
+    }
     return site;
 }
 

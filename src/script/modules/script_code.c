@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "config/model/modules/module_file.h"
 #include "config/model/modules/module_wasm.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json.h"
@@ -40,6 +41,8 @@ struct script_code *script_code_acquire(struct realm *realm, const struct model_
         code->js = json_incref(js);
         code->map = json_incref(json_object_get(m->compiled, "map"));
         code->wasm = json_incref(module_wasm_files(m->compiled));
+        if (module_file_is_label(module_file_of(m)))
+            code->file = mem_strdup(module_file_label(m));
         code->version = ++realm->vm->codes_created;
         hmap_add(&realm->codes, &code->node, by_content ? json_text_str(js) : key_of(&code->js));
     }
@@ -55,11 +58,25 @@ void script_code_release(struct realm *realm, struct script_code *code)
     json_decref(code->js);
     json_decref(code->map);
     json_decref(code->wasm);
+    json_decref(code->mentions);
+    free(code->file);
     free(code);
     if (realm->codes.count == 0) {
         hmap_finish(&realm->codes);
         hmap_init(&realm->codes);
     }
+}
+
+bool script_code_mentions(struct script_code *code, struct str text)
+{
+    const json_t *known = json_object_getn(code->mentions, text.p, text.len);
+    if (known != NULL)
+        return json_is_true(known);
+    const bool is_found = str_contains(json_text_str(code->js), text);
+    if (code->mentions == NULL)
+        code->mentions = json_object();
+    (void)json_object_setn_new(code->mentions, text.p, text.len, json_boolean(is_found));
+    return is_found;
 }
 
 void script_code_format_url(const struct script_code *code, uint64_t program, const char *module,

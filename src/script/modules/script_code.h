@@ -12,12 +12,14 @@ struct script_code {
     struct hmap_node node; /* in the realm's codes, by the address or the text of js */
     json_t *js;            /* of the compiled form; the reference keeps its address unique */
     json_t *map;           /* of the compiled form */
+    char *file;            /* the path that people see in place of the name; NULL: none */
     uint32_t refs;
     uint64_t version;              /* unique in the VM */
     struct route_modules *starter; /* runs its top-level code with "await" for other routes too */
     uint64_t discarded_ms;         /* when an instance was last discarded */
     uint32_t pause_ms;             /* until the next may be (script_discard.h) */
     json_t *wasm;                  /* module_wasm_files(); NULL: none */
+    json_t *mentions;              /* the results of script_code_mentions(); NULL: none yet */
 };
 
 /* Returns a reference to the code of m. Modules have the same code if their compiled forms have the
@@ -25,6 +27,9 @@ struct script_code {
 struct script_code *script_code_acquire(struct realm *realm, const struct model_module *m,
                                         bool by_content);
 void script_code_release(struct realm *realm, struct script_code *code);
+
+/* Returns true if the code contains the text, a constant. It searches once for all routes. */
+bool script_code_mentions(struct script_code *code, struct str text);
 
 enum { SCRIPT_CODE_URL_SIZE = 512 };
 

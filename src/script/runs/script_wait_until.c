@@ -90,6 +90,7 @@ void script_wait_until_log(const struct script_run *r, const char *text)
     const struct script_vm *vm = r->vm;
     struct script_call_site from = r->program->site;
     from.module = script_module_name(r->module);
+    from.label = str_of(r->module->label);
     from.function = script_function_name(r->function);
     from.request = run_state_request_id(r);
     from.trace = run_state_trace_id(r);

@@ -27,6 +27,10 @@ const FILES = {
         });`])),
     'language.js': 'import { middleware } from "dgate"; export default middleware((request, next) => next(new URL(request.url).pathname.slice(3)));',
     'src/fails.js': 'export function requestModifier(ctx) {\n    console.log("about to fail");\n    return ctx.get("tenant").id;\n}',
+    'url2.js': 'export const fetchUpstream = () => "http://127.0.0.1:1";',
+    'pool.js': 'export const poolOf = () => (globalThis.shopPool ??= []);',
+    'joins.js': 'import { poolOf } from "./pool.js"; export function requestModifier() { poolOf().push("joins"); }',
+    'shows.js': 'import { poolOf } from "./pool.js"; export const requestHandler = () => Response.json(poolOf());',
     'slow.js': 'await null; let n = 0; export const requestHandler = () => Response.json([++n]);',
     'www/request/a.txt': 'file',
     'www/handler/a.txt': 'file',
@@ -247,6 +251,8 @@ test('people see the path of a file, and its stored name stays', (t) => withSite
         assert.match(text, /src\/fails\.js/);
         assert.doesNotMatch(text, /_module-/);
     }
+    assert.match(await run('module', 'list'), / file [^]* src\/fails\.js /);
+    await gateway.logged(/about to fail.* name=src\/fails\.js/);
     const [{ route }] = lines;
     const status = await data(`route-status/default/${route}`);
     assert.deepEqual(Object.values(status.moduleFiles), ['request.js', 'src/fails.js']);
@@ -261,4 +267,16 @@ test('people see the path of a file, and its stored name stays', (t) => withSite
     assert.ok(await isUnused());
     await get('/c');
     await until('the request is counted', async () => !(await isUnused()));
+}));
+
+test('an error about a chain names its files', (t) => withSite(t, async ({ apply, upstream }) => {
+    assert.match(await apply({ upstream, module: ['./url.js', './url2.js'] }, {}, 1), /modules "url\.js" and "url2\.js" both export fetchUpstream/);
+}));
+
+test('files share an object through globalThis, also after a deployment', (t) => withSite(t, async ({ apply, get, upstream }) => {
+    await apply({ upstream, '/a': './joins.js', '/b': './shows.js' });
+    await get('/a');
+    assert.deepEqual((await get('/b')).json, ['joins']);
+    await apply({ upstream, '/a': './joins.js', '/b': { module: ['./request.js', './shows.js'] } });
+    assert.deepEqual((await get('/b')).json, ['joins']);
 }));

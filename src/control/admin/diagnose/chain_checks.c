@@ -17,6 +17,7 @@ struct job {
     struct node_segment *node;
     struct findings *findings;
     json_t *compiled; /* by module name */
+    json_t *tags;     /* likewise */
     json_t *canaries; /* their names, by that of the stable module */
     const struct model_resource *route;
 };
@@ -28,6 +29,7 @@ static void on_module(void *user, const struct model_ref *ref, struct str value)
     const struct str stable = json_text_member(module, "versionOf");
     (void)json_object_setn(j->compiled, ref->name.p, ref->name.len,
                            json_object_get(module, "compiled"));
+    (void)json_object_setn(j->tags, ref->name.p, ref->name.len, json_object_get(module, "tags"));
     if (stable.len > 0)
         (void)json_object_setn_new(j->canaries, stable.p, stable.len, json_text_string(ref->name));
     json_decref(module);
@@ -45,6 +47,7 @@ static void read_module(const struct job *j, const char *name, struct change_mod
                                                        json_text_member(compiled, "js")};
     char *fault = NULL;
     validation_cache_read_module(compiled, ret);
+    validation_cache_read_file(json_object_get(j->tags, name), ret);
     if (j->node != NULL && node_export_faults_get(j->node, &subject, &fault)) {
         free(ret->doubtful);
         ret->doubtful = fault;
@@ -101,6 +104,7 @@ void chain_checks_run(struct store_read *read, struct node_segment *node,
             continue;
         if (j.compiled == NULL) {
             j.compiled = json_object();
+            j.tags = json_object();
             j.canaries = json_object();
             node_gather_each_in(read, MODEL_MODULE, str_of(routes[i]->route.ns), on_module, &j);
         }
@@ -108,5 +112,6 @@ void chain_checks_run(struct store_read *read, struct node_segment *node,
         check_route(&j);
     }
     json_decref(j.compiled);
+    json_decref(j.tags);
     json_decref(j.canaries);
 }

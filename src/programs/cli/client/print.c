@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/model/modules/module_file.h"
 #include "config/model/operations/aliases.h"
 #include "core/base/mem.h"
 #include "core/codec/base64.h"
@@ -178,8 +179,8 @@ static bool is_listed(const char *name, const char *const *names)
 /* Ranks a column by its heading. */
 static enum table_role role_of(const char *name)
 {
-    static const char *const names[] = {"name", "id",     "namespace", "collection",
-                                        "node", "caller", "quota",     NULL};
+    static const char *const names[] = {"name",   "id",    "namespace", "collection", "node",
+                                        "caller", "quota", "file",      NULL};
     static const char *const texts[] = {"paths",   "patterns", "urls",   "url",  "reason",
                                         "problem", "error",    "detail", "used", NULL};
     static const char *const major[] = {"methods", "service", "port",   "protocol", "roles",
@@ -204,10 +205,30 @@ static void add_heading(struct table *t, size_t column, const char *name)
         table_set_role(t, column, role_of(name));
 }
 
+/* Returns the path of a module that a site lists, or an empty string. */
+static struct str file_of(const json_t *module)
+{
+    json_each (tag, json_object_get(module, "tags")) {
+        const struct module_file f = module_file_parse(json_text_str(tag));
+        if (f.use != MODULE_FILE_NONE)
+            return f.path;
+    }
+    return STR("");
+}
+
+static bool has_file(const json_t *modules)
+{
+    json_each (module, modules) {
+        if (file_of(module).len > 0)
+            return true;
+    }
+    return false;
+}
+
 static void print_table(enum model_kind kind, const json_t *list)
 {
     const struct fields_table fields = fields_of(kind);
-    const struct fields_field *columns[FIELDS_COUNT_MAX];
+    const struct fields_field *columns[FIELDS_COUNT_MAX + 1];
     size_t n = 0;
     if (json_array_size(list) == 0) {
         diag_note("No resources found");
@@ -216,15 +237,21 @@ static void print_table(enum model_kind kind, const json_t *list)
     for (size_t k = 0; k < fields.n; k++)
         if (field_text_is_identity(&fields.v[k]))
             columns[n++] = &fields.v[k];
+    if (kind == MODEL_MODULE && has_file(list))
+        columns[n++] = NULL; /* the file */
     for (size_t k = 0; k < fields.n; k++)
         if (is_column(&fields.v[k], list))
             columns[n++] = &fields.v[k];
     struct table *t = table_create(n);
     for (size_t k = 0; k < n; k++)
-        add_heading(t, k, aliases_show_field(columns[k]));
+        add_heading(t, k, columns[k] != NULL ? aliases_show_field(columns[k]) : "file");
     json_each (resource, list) {
-        for (size_t k = 0; k < n; k++)
-            add_cell(t, columns[k], resource);
+        for (size_t k = 0; k < n; k++) {
+            if (columns[k] != NULL)
+                add_cell(t, columns[k], resource);
+            else
+                table_add(t, file_of(resource));
+        }
     }
     table_print(t, terminal_width());
     table_destroy(t);

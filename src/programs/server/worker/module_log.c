@@ -63,7 +63,7 @@ void module_log_add(struct module_log *m, uint64_t now_ms, const struct script_c
         return;
     write_to_ring(m, from, line);
     const struct log_field fields[] = {{"namespace", from->ns},
-                                       {"name", from->module},
+                                       {"name", from->label.len > 0 ? from->label : from->module},
                                        {"route", from->route},
                                        {"function", from->function}};
     log_write_fields(line->level, "module", line->text, fields, from->route.len > 0 ? 4 : 2);

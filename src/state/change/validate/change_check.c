@@ -255,7 +255,7 @@ static void check_handler(struct check *c, const struct module_facts *l, size_t 
         c->problems, e->path, field,
         "module \"%s\" has only a requestHandler, which never runs beside an upstream: "
         "list it under guard, export a requestModifier, or give it a path of its own",
-        name);
+        validation_cache_label(l->facts[i], name));
 }
 
 static void check_route_modules(struct check *c, const struct change_part *e)

@@ -4,6 +4,7 @@
 
 #include "config/model/model.h"
 #include "config/model/model_listener.h"
+#include "config/model/modules/module_file.h"
 #include "config/model/modules/options_schema.h"
 #include "config/routing/path_pattern.h"
 #include "core/base/hmap.h"
@@ -45,6 +46,7 @@ void validation_cache_finish_module(struct change_module *m)
     model_strings_finish(&m->exports);
     vec_finish(&m->imports);
     model_strings_finish(&m->dynamic_imports);
+    free(m->file);
     free(m->misspelt);
     free(m->meant);
     free(m->unusable);
@@ -203,6 +205,20 @@ void validation_cache_read_module(const json_t *compiled, struct change_module *
     read_strings(json_object_get(compiled, "guardExports"), &ret->guards);
 }
 
+void validation_cache_read_file(const json_t *tags, struct change_module *m)
+{
+    json_each (tag, tags) {
+        const struct module_file f = module_file_parse(json_text_str(tag));
+        if (m->file == NULL && module_file_is_label(f))
+            m->file = mem_dup(f.path.p, f.path.len);
+    }
+}
+
+const char *validation_cache_label(const struct change_module *m, const char *name)
+{
+    return m != NULL && m->file != NULL ? m->file : name;
+}
+
 static void read_route(struct fact *fact)
 {
     const struct model_route *r = &fact->resource->route;
@@ -240,6 +256,7 @@ static void read_fact(struct fact *fact, struct str value)
         log_error("change", "cannot read a stored resource: %s", e.msg);
     } else if (ref.kind == MODEL_MODULE) {
         validation_cache_read_module(json_object_get(json, "compiled"), &fact->module);
+        validation_cache_read_file(json_object_get(json, "tags"), &fact->module);
     } else {
         fact->resource = model_decode(ref.kind, json, MODEL_FROM_STORE, NULL, "", &problems);
         if (fact->resource != NULL && ref.kind == MODEL_ROUTE)

@@ -65,6 +65,7 @@ enum change_function {
 };
 
 struct change_module {
+    char *file; /* the path that people see in place of its name; NULL: none */
     struct change_imports imports;
     struct model_strings dynamic_imports; /* the targets of import(); "*": a computed one */
     bool knows_functions;                 /* false: they are known only at run time */
@@ -89,6 +90,10 @@ const struct change_module *validation_cache_module(struct validation_cache *f, 
 
 /* Reads compiled into *ret, which the caller finishes. */
 void validation_cache_read_module(const json_t *compiled, struct change_module *ret);
+/* Returns what a message calls the module of that name. m may be NULL. */
+const char *validation_cache_label(const struct change_module *m, const char *name);
+/* Sets m->file from the tags of a stored module. */
+void validation_cache_read_file(const json_t *tags, struct change_module *m);
 void validation_cache_finish_module(struct change_module *m);
 
 #endif

@@ -34,6 +34,11 @@ static const struct change_module *facts_of(const struct chain *c, size_t index)
     return c->canary != NULL && c->canary->index == index ? c->canary->facts : c->facts[index];
 }
 
+static const char *label_of(const struct chain *c, size_t index)
+{
+    return validation_cache_label(facts_of(c, index), name_of(c, index));
+}
+
 /* Returns true if an import of module `from` gives the listed module `to`. */
 static bool resolves_to(const struct chain *c, size_t from, const char *import, size_t to)
 {
@@ -67,7 +72,7 @@ const char *change_chain_problem_of(const struct model_route *route, const char 
 static void report_module(const struct chain *c, size_t index, enum change_chain_level level,
                           const char *what)
 {
-    report(c, index, index, level, "module \"%s\" %s", name_of(c, index), what);
+    report(c, index, index, level, "module \"%s\" %s", label_of(c, index), what);
 }
 
 /* Lists the modules other than `from`: "\"a\", \"b\" and 3 more", or "no other". */
@@ -77,7 +82,8 @@ static void list_others(const struct chain *c, size_t from, struct buf *out)
     const size_t others = c->route->modules.n - 1;
     for (size_t i = 0; i < c->route->modules.n && named < NAMED; i++)
         if (i != from)
-            (void)!buf_addf(out, "%s\"%s\"", named++ > 0 ? ", " : "", c->route->modules.v[i]);
+            (void)!buf_addf(out, "%s\"%s\"", named++ > 0 ? ", " : "",
+                            validation_cache_label(c->facts[i], c->route->modules.v[i]));
     if (others == 0)
         (void)!buf_addf(out, "no other");
     if (others > named)
@@ -95,7 +101,7 @@ static void report_missing(const struct chain *c, size_t index, const struct cha
     list_others(c, index, &others);
     report(c, index, index, CHANGE_CHAIN_ERROR,
            "module \"%s\"%s imports \"%s\", which is not one of the route's modules; it has %s",
-           name_of(c, index), at, import->name, buf_cstr(&others));
+           label_of(c, index), at, import->name, buf_cstr(&others));
     buf_finish(&others);
 }
 
@@ -109,7 +115,7 @@ static void check_names(const struct chain *c, size_t index, const struct change
             continue;
         report(c, index, library, CHANGE_CHAIN_WARNING,
                "module \"%s\" imports %s, which module \"%s\" does not export: it is undefined",
-               name_of(c, index), import->names.v[i], name_of(c, library));
+               label_of(c, index), import->names.v[i], label_of(c, library));
         return;
     }
 }
@@ -205,7 +211,7 @@ static void check_conflicts(const struct chain *c)
             c, i, first, CHANGE_CHAIN_ERROR,
             "modules \"%s\" and \"%s\" both export fetchUpstream: only one module of a route may "
             "choose the upstream",
-            name_of(c, first), name_of(c, i));
+            label_of(c, first), label_of(c, i));
     }
 }
 
@@ -238,7 +244,7 @@ static void check_library(const struct chain *c, size_t index, const char *guard
            "module \"%s\" is a library because \"%s\" imports it, so its %s never runs: move what "
            "they share to a third module, or import the handler too (if intended, add the tag "
            "accept:handler_skipped)",
-           name_of(c, index), name_of(c, importer),
+           label_of(c, index), label_of(c, importer),
            strcmp(guard, "default") == 0 ? "default export" : guard);
 }
 
@@ -292,7 +298,7 @@ static void check_functions(const struct chain *c, size_t index)
     if (m->misspelt != NULL) {
         report(c, index, index, CHANGE_CHAIN_ERROR,
                "module \"%s\" has none of the functions that DGate calls, but %s: did you mean %s?",
-               name_of(c, index), m->misspelt, m->meant);
+               label_of(c, index), m->misspelt, m->meant);
     } else if (m->unusable != NULL) {
         const bool is_certain = !may_be_library(c, index);
         report_module(c, index, is_certain ? CHANGE_CHAIN_ERROR_IF_NEW : CHANGE_CHAIN_WARNING,

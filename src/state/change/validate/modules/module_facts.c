@@ -6,6 +6,7 @@
 
 #include "config/model/modules/builtin_modules.h"
 #include "config/model/modules/guard_modules.h"
+#include "config/model/modules/module_file.h"
 #include "config/model/modules/namespace_modules.h"
 #include "core/base/mem.h"
 #include "state/change/validate/change_check.h"
@@ -31,6 +32,8 @@ void module_facts_load(struct module_facts *l, struct change_view *v,
             l->parts[i] != NULL ? &l->parts[i]->resource->module : builtin_modules_find(ref.name);
         if (m != NULL) {
             validation_cache_read_module(m->compiled, &l->read[i]);
+            if (module_file_is_label(module_file_of(m)))
+                l->read[i].file = mem_strdup(module_file_label(m));
             l->facts[i] = &l->read[i];
         }
         return;
