@@ -246,6 +246,7 @@ const MODULE_ROWS = {
             if (response.headers['x-declared'] === 'missing') fault('a declared secret loses its value', request);
         },
     },
+    nextTarget: { excludes: ['llm', 'mcpServer'] },
     returnError: rejectsBy('x-deny'),
     longNumbers: {
         check({ request, response }) {
@@ -411,6 +412,7 @@ export const ROUTE_OPTIONS = {
             if (!request.headers['x-hub-signature-256'] && response.headers['x-id'] === request.id) fault('an unsigned webhook is forwarded', request);
         },
     },
+    setCaller: { rare: true, excludes: ['guards'], add: fields({ guards: ['setCaller'] }), acted: hasHeader('x-called-by') },
     guards: {
         rare: true,
         add: fields({ guards: ['guard'] }),

@@ -201,6 +201,17 @@ export const FILTERS = {
         r.headers.set("x-remaining", String(remaining));
         return r;
     });`,
+    nextTarget: `import { middleware } from "dgate";
+    export default middleware((q, proceed, ctx) => {
+        if (ctx.service() === null) return proceed(q);
+        return proceed(q, Math.random() < 0.3 ? { url: UPSTREAM } : { service: ${JSON.stringify(SERVICES)}.at(Math.random() * ${SERVICES.length}) });
+    });`,
+    fetchService: `import { middleware } from "dgate";
+    export default middleware(async (q, proceed, ctx) => {
+        const call = ctx.fetchService("s1", "/health", { signal: AbortSignal.timeout(60) }).then((r) => r.text()).catch(() => {});
+        await Promise.race([call, nap()]);
+        return proceed(q);
+    });`,
     // The timer of one request may call next() for others.
     wrapsTwice: `import { middleware } from "dgate";
     const tasks = [];
@@ -331,4 +342,12 @@ const SELECTED = {
 
 const guard = 'export async function requestHandler(c) { await nap(); return !c.request().headers.has("x-unwelcome"); }';
 
-export const MODULES = { ...FILTERS, ...HANDLERS, ...SELECTED, guard, passOn: 'export function requestModifier() {}' };
+const setCaller = `import { middleware } from "dgate";
+    export default middleware(async (q, proceed, ctx) => {
+        if (ctx.caller() === null) ctx.setCaller({ id: "guest" });
+        const r = await proceed(q);
+        r.headers.set("x-called-by", ctx.caller().by);
+        return r;
+    });`;
+
+export const MODULES = { ...FILTERS, ...HANDLERS, ...SELECTED, guard, setCaller, passOn: 'export function requestModifier() {}' };
