@@ -337,6 +337,12 @@ eachWay('the sticky cookie names the endpoint whose response is returned', async
     assert.deepEqual([(await get(`${path}/cached`, { headers: { Cookie: cookie.split(';')[0] } })).json.url, others], [response.json.url, []]);
 });
 
+eachWay('a new response gets the sticky cookie too', async (route) => {
+    await bench.gateway.put('service', { name: 'pinned', urls: [bench.upstreamUrl], sticky: { cookie: 'at' } });
+    const path = await route('return new Response(await (await next()).text());', { service: 'pinned' });
+    assert.match((await get(`${path}/`)).headers['set-cookie'].join('\n'), /^at=.*$/);
+});
+
 eachWay('work after the response can read its headers', async (route) => {
     const path = await route(`const response = await next();
         ctx.waitUntil(new Promise((done) => setTimeout(done, 50)).then(() => console.warn(request.url, "had", response.headers.get("X-Internal"))));

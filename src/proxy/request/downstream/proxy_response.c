@@ -154,6 +154,7 @@ enum proxy_action proxy_response_send_head(struct proxy_request *r)
         module_conditions_evaluate(r);
     const struct http_headers received = response->head.headers;
     if (!complete_headers(r, &received) || !proxy_sticky_add_cookie(r) ||
+        (r->has_inner && !module_next_keep_sticky_cookie(r)) ||
         !proxy_policy_send_head(r, &response->head))
         return proxy_error_out_of_memory(r);
     response->status = r->segment != NULL ? module_next_status(r) : response->head.status;
