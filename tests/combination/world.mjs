@@ -245,6 +245,8 @@ export class World {
         this.#writing.add(name);
         if (await this.put(`route/${name}`, resource)) this.routes.set(name, { name, resource, features });
         this.#writing.delete(name);
+        // A deleted route has no last version to keep if this one leads past a guard.
+        if (!this.acknowledged.has(`route/${name}`) && features.length > 2) await this.putRoute(r, slot, this.chooseFeatures(r, slot, 0));
     }
 
     async putService(r, name, features = someOf(r, Object.keys(SERVICE_OPTIONS), 0.4)) {
