@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "config/file/load/env_file.h"
+#include "config/file/env_file.h"
 #include "config/file/load/module_bundles.h"
 #include "config/file/reload/reload_socket.h"
 #include "core/base/container.h"

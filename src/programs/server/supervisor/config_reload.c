@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/resource.h>
 
-#include "config/file/load/env_file.h"
+#include "config/file/env_file.h"
 #include "config/file/load/module_bundles.h"
 #include "config/file/load/used_variables.h"
 #include "config/file/reload/reload_result.h"
