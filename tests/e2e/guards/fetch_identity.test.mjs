@@ -94,7 +94,7 @@ const parsed = ({ json }) => json.map((text) => JSON.parse(text));
 test('a bare URL has neither the identity nor the credentials that go with it', () => withRoutes({
     closed: { service: 'app', modules: ['earlier', 'twice', 'later'], policies: { auth, ...credentials } },
     nested: { service: 'app', modules: ['earlier', 'twice', 'retry', 'later'], policies: { auth, ...credentials } },
-    open: { service: 'app', modules: ['earlier', 'twice', 'later'], policies: credentials },
+    open: { service: 'app', modules: ['earlier', 'twice', 'later'], policies: credentials, tags: ['accept:path_bypass'] },
 }, async (gateway) => {
     for (const path of ['/closed', '/nested']) {
         for (const [form, second] of Object.entries({ bare: ANONYMOUS, built: ANONYMOUS, request: ADA, clone: ADA, options: ADA, copied: ADA, headers: ADA }))
