@@ -5,7 +5,7 @@
 /// <reference path="./imports.d.ts" />
 
 /** The secrets that the configuration declares. dgate dev and dgate check add them in dgate-env.d.ts. */
-interface DGateDeclaredEnv {}
+interface DGateDeclaredEnv {} // eslint-disable-line @typescript-eslint/no-empty-object-type -- projects extend it
 
 /** The type of env: any name, unless the configuration declares secrets. */
 type DGateEnv = keyof DGateDeclaredEnv extends never ? Record<string, string> : DGateDeclaredEnv;

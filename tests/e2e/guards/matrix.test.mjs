@@ -53,11 +53,8 @@ const BODIES = {
 // These decide nothing about who gets in, and give no response to a rejected request but an error.
 const NEITHER = ['quota', 'validate', 'rewrite', 'headers', 'cors', 'upstream_modifier', 'error_pages', 'mirror', 'compress'];
 
-// The responders that precede an ordinary module.
-function exceptionsOf(guard, place, settings) {
-    if (!settings.modules || place.startsWith('direct') || place === 'namespace') return [];
-    return guard === 'program' ? ['static', 'respond', 'late', 'redirect', 'llm'] : ['respond', 'redirect'];
-}
+// A program without an upstream is an application, which these responders precede.
+const exceptionsOf = (guard, place) => (guard === 'program' && ['path', 'site'].includes(place) ? ['static', 'respond', 'late', 'redirect', 'llm'] : []);
 
 test('each policy and each method of auth has a row', () => {
     const policies = [...readFileSync('src/proxy/policies/policies.def', 'utf8').matchAll(/^POLICY\(\w+, (\w+)\)/gm)].map(([, name]) => name);
@@ -73,7 +70,7 @@ test('each policy and each method of auth has a row', () => {
 function configOf(settings, url) {
     const places = ['path', 'site', 'namespace', 'direct-site', 'direct-path'];
     const direct = { ...settings.policies, guard: settings.modules };
-    const above = { site: settings, 'direct-site': direct, 'direct-path': { '/{any}/**': { ...direct, service: 's' } } };
+    const above = { site: settings, 'direct-site': direct, 'direct-path': { '/{any}/**': direct } };
     const inEach = (...resources) => places.flatMap((namespace) => resources.map((resource) => ({ namespace, ...resource })));
     const pathsWith = (guard) => Object.fromEntries(Object.entries(RESPONDERS).map(([name, own]) => [name === 'upstream' ? '/upstream/a' : `/${name}/**`,
         { ...own, name, policies: { ...guard.policies, ...own.policies }, modules: [...guard.modules ?? [], ...own.modules ?? []] }]));
@@ -120,7 +117,7 @@ for (const [guard, [settingsOf, credentialsOf]] of Object.entries(GUARDS)) {
                 if (!await getsPrivate(world, responder, credentials)) found.broken.push(responder);
                 if (await getsPrivate(world, responder)) found.open.push(responder);
             }
-            const exceptions = exceptionsOf(guard, namespace, settings);
+            const exceptions = exceptionsOf(guard, namespace);
             assert.deepEqual(found, { namespace, broken: [], open: exceptions, warned: [] });
         }
     }));
