@@ -799,7 +799,7 @@ interface DGateContext<Options = Record<string, any>> {
      * Sends a request to a service, through its pool and balancer, without guards, policies or the
      * client's credentials. input is a path, or a URL or Request of the request's own origin.
      */
-    fetchService(name: string, input: string | URL | Request, options?: RequestInit): Promise<Response>;
+    fetchService(name: string, input: string | URL | Request, options?: DGateRequestInit): Promise<Response>;
     /** In a guard: sets the request's caller, unless auth has set one. */
     setCaller(identity: DGateIdentity): void;
     /**
@@ -1033,7 +1033,7 @@ declare module "dgate" {
          * Sends a request to a service, through its pool and balancer, without guards, policies or the
          * client's credentials. input is a path, or a URL or Request of the request's own origin.
          */
-        fetchService(name: string, input: string | URL | Request, options?: RequestInit): Promise<Response>;
+        fetchService(name: string, input: string | URL | Request, options?: DGateRequestInit): Promise<Response>;
     }
     /**
      * A Workers-style default export. Env holds the allowed environment variables and the

@@ -71,7 +71,7 @@ void module_labels_add(struct module_labels *l, json_t *value, struct str ns)
         ns = json_text_member(value, "namespace");
     json_t *path = module_labels_find(l, ns, module_of(value));
     if (path != NULL)
-        json_put_shared(value, "moduleFile", path);
+        (void)json_object_set(value, "moduleFile", path);
     for (size_t i = 0; i < ARRAY_LEN(parts); i++)
         module_labels_add(l, json_object_get(value, parts[i]), ns);
 }

@@ -115,7 +115,7 @@ test('check, dev and a rejected reload leave the bundles of a running server alo
 test('check and test work on the project that init writes', async (t) => {
     const dir = npmProject(t, {});
     await expect(dir, ['init'], 0, /dgate\.yaml/);
-    assert.match(readFileSync(join(dir, 'dgate.yaml'), 'utf8'), /apply --prune: a line that you delete/);
+    assert.match(readFileSync(join(dir, 'dgate.yaml'), 'utf8'), /^set: .* # for apply/m);
     await expect(dir, ['test'], 0, /# fail 0/);
     await expect(dir, ['check'], 0, /dgate\.yaml: ok/);
     writeFiles(dir, { 'wrong.ts': 'export const n: number = "text";\n', 'bad.yaml': 'routes: [{ name: r, paths: [/], methods: [GET], service: gone }]' });

@@ -69,7 +69,7 @@ static void resolve_paths(const struct admin_request *rq, struct journal_filter 
         if (str_contains(given, STR(".")))
             stored_resource_each_of_kind(read, MODEL_MODULE, on_module, &s);
         if (names.n == before)
-            vec_push(&names, mem_strdup(given.p));
+            vec_push(&names, mem_dup(given.p, given.len));
     }
     store_read_close(read);
     model_strings_finish(&f->modules);
