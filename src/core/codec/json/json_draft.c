@@ -342,6 +342,7 @@ static void write_value(struct writer *w, const struct json_index_node *n,
                         const struct json_index_node *old);
 
 /* JavaScript has kept the order, so a pair is among the next old children. */
+/* NOLINTNEXTLINE(misc-no-recursion): the index limits the depth */
 static void write_children(struct writer *w, const struct json_index_node *n,
                            const struct json_index_node *old)
 {
@@ -388,6 +389,7 @@ static size_t count_children(const struct json_index_node *n)
 }
 
 /* Writes the members before end in their old order, and then the new ones. */
+/* NOLINTNEXTLINE(misc-no-recursion): the index limits the depth */
 static void write_in_order(struct writer *w, const struct json_index_node *n,
                            const struct json_index_node *end, const struct json_index_node *old)
 {
@@ -418,6 +420,7 @@ static void write_in_order(struct writer *w, const struct json_index_node *n,
     free(pairs);
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): the index limits the depth */
 static void write_object(struct writer *w, const struct json_index_node *n,
                          const struct json_index_node *old)
 {
@@ -436,7 +439,8 @@ static void write_object(struct writer *w, const struct json_index_node *n,
     }
 }
 
-/* old may be NULL. The index bounds the depth. */
+/* old may be NULL. */
+/* NOLINTNEXTLINE(misc-no-recursion): the index limits the depth */
 static void write_value(struct writer *w, const struct json_index_node *n,
                         const struct json_index_node *old)
 {

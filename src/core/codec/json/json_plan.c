@@ -64,9 +64,10 @@ static size_t write_character(const struct json_plan *p, uint32_t c, char *out)
     if (c >= 0x80 && p->fold != NULL) {
         c = p->fold(c);
         const struct str letters = expansion_of(c);
-        memcpy(out, letters.p, letters.len);
-        if (letters.len > 0)
+        if (letters.len > 0) {
+            memcpy(out, letters.p, letters.len);
             return letters.len;
+        }
     }
     if (c < 0x80) {
         out[0] = p->fold != NULL ? str_lower((char)c) : (char)c;

@@ -2,6 +2,7 @@
  * in place of a policy, or a field such as tlsSkipVerify. */
 #include "state/change/gaps/guard_gaps.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -112,6 +113,7 @@ static struct guard_gaps_finding finding_of(const struct gap_scope_route *r)
 /* The caller finishes its guards. */
 static struct gap_check check_of(struct gap_scope *s, size_t index)
 {
+    assert(s->v != NULL && index < s->n);
     const struct model_route *route = s->v[index].model;
     return (struct gap_check){.scope = s,
                               .index = index,

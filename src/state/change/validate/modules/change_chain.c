@@ -80,10 +80,12 @@ static void list_others(const struct chain *c, size_t from, struct buf *out)
 {
     size_t named = 0;
     const size_t others = c->route->modules.n - 1;
-    for (size_t i = 0; i < c->route->modules.n && named < NAMED; i++)
-        if (i != from)
+    for (size_t i = 0; i < c->route->modules.n && named < NAMED; i++) {
+        if (i != from) {
             (void)!buf_addf(out, "%s\"%s\"", named++ > 0 ? ", " : "",
                             validation_cache_label(c->facts[i], c->route->modules.v[i]));
+        }
+    }
     if (others == 0)
         (void)!buf_addf(out, "no other");
     if (others > named)
