@@ -69,9 +69,9 @@ void module_labels_add(struct module_labels *l, json_t *value, struct str ns)
         return;
     if (json_text_member(value, "namespace").len > 0)
         ns = json_text_member(value, "namespace");
-    json_t *path = module_labels_find(l, ns, module_of(value));
-    if (path != NULL)
-        (void)json_object_set(value, "moduleFile", path);
+    json_t *file = module_labels_find(l, ns, module_of(value));
+    if (file != NULL)
+        json_put_shared(value, "moduleFile", file);
     for (size_t i = 0; i < ARRAY_LEN(parts); i++)
         module_labels_add(l, json_object_get(value, parts[i]), ns);
 }
