@@ -60,20 +60,20 @@ static struct str module_of(const json_t *item)
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): as deep as the API's own objects */
-void module_labels_add(struct module_labels *l, json_t *value, struct str ns)
+void module_labels_add(struct module_labels *l, json_t *object, struct str ns)
 {
     static const char *const parts[] = {"steps", "failure"};
-    json_each (item, value)
+    json_each (item, object)
         module_labels_add(l, item, ns);
-    if (!json_is_object(value))
+    if (!json_is_object(object))
         return;
-    if (json_text_member(value, "namespace").len > 0)
-        ns = json_text_member(value, "namespace");
-    json_t *file = module_labels_find(l, ns, module_of(value));
+    if (json_text_member(object, "namespace").len > 0)
+        ns = json_text_member(object, "namespace");
+    json_t *file = module_labels_find(l, ns, module_of(object));
     if (file != NULL)
-        json_put_shared(value, "moduleFile", file);
+        json_put_shared(object, "moduleFile", file);
     for (size_t i = 0; i < ARRAY_LEN(parts); i++)
-        module_labels_add(l, json_object_get(value, parts[i]), ns);
+        module_labels_add(l, json_object_get(object, parts[i]), ns);
 }
 
 void module_labels_add_all(struct store *store, json_t *value)

@@ -20,7 +20,7 @@ json_t *module_labels_find(struct module_labels *l, struct str ns, struct str na
 /* Sets "moduleFile" in an object or in each of a list, and in their steps and failures. An object
  * names a module by "module", or by "name" if its "kind", "type" or "source" is "module". ns applies
  * to those without "namespace". */
-void module_labels_add(struct module_labels *l, json_t *value, struct str ns);
+void module_labels_add(struct module_labels *l, json_t *object, struct str ns);
 
 /* The same with a snapshot and a cache of its own. */
 void module_labels_add_all(struct store *store, json_t *value);

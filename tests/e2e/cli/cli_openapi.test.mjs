@@ -24,8 +24,9 @@ test('OpenAPI import', async (t) => {
     const run = (args, input) => cli(gateway.adminUrl, args, { cwd: folder, input });
 
     async function convert(document, options, status = 0) {
-        write('openapi.json', document);
-        const result = await run(`import ${options} openapi.json`);
+        const name = typeof document === 'string' ? 'openapi.yaml' : 'openapi.json';
+        write(name, document);
+        const result = await run(`import ${options} ${name}`);
         assert.equal(result.status, status, result.stderr);
         return result;
     }

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "config/file/keys/key_names.h"
 #include "config/file/load/resource_file.h"
 #include "config/file/origins.h"
 #include "config/file/wrangler_file.h"
@@ -121,18 +122,40 @@ static bool is_resource_file(const char *name)
            str_ends(text, STR(".json"));
 }
 
+static bool is_resource_key(const char *key)
+{
+    const struct str name = str_of(key);
+    enum model_kind kind = MODEL_ROUTE;
+    return key_names_is_setting(key) || str_has_item(STR("sites, set, exact"), name) ||
+           (str_ends(name, STR("s")) &&
+            model_kind_parse_all(str_slice(name, 0, name.len - 1), &kind));
+}
+
+/* Returns true for a JSON object without any key of ours, such as the data that a module imports. */
+static bool is_foreign_json(const char *path)
+{
+    json_auto_t *tree = str_ends(str_of(path), STR(".json")) ? json_load_file(path, 0, NULL) : NULL;
+    bool is_foreign = json_object_size(tree) > 0;
+    json_each_member (key, value, tree)
+        is_foreign = is_foreign && !is_resource_key(key);
+    return is_foreign;
+}
+
 /* NOLINTNEXTLINE(misc-no-recursion): the path length limits the depth */
-static enum exit_status read_folder(struct plan_input *in, const char *folder)
+static enum exit_status read_folder(struct plan_input *in, const char *folder, bool is_npm)
 {
     struct dirent **entries = NULL;
     char path[PATH_MAX];
     struct stat s = {0};
     enum exit_status status = EXIT_STATUS_OK;
+    is_npm = is_npm || (file_join(path, folder, "package.json") && access(path, F_OK) == 0);
     const int n = scandir(folder, &entries, is_visible, alphasort);
     for (int i = 0; i < n; i++) {
         const bool exists = file_join(path, folder, entries[i]->d_name) && stat(path, &s) == 0;
         if (status == EXIT_STATUS_OK && exists && S_ISDIR(s.st_mode))
-            status = read_folder(in, path);
+            status = read_folder(in, path, is_npm);
+        else if (is_npm && exists && is_foreign_json(path))
+            diag_note("%s is skipped: it lists no resources", path);
         else if (status == EXIT_STATUS_OK && exists && is_resource_file(path))
             status = read_file(in, path);
         free(entries[i]);
@@ -149,7 +172,7 @@ static enum exit_status read_path(struct plan_input *in, const char *path)
     if (stat(path, &s) != 0 || !S_ISDIR(s.st_mode))
         return read_file(in, path);
     const size_t before = in->files;
-    const enum exit_status status = read_folder(in, path);
+    const enum exit_status status = read_folder(in, path, false);
     if (status == EXIT_STATUS_OK && in->files == before)
         return diag_usage("%s contains no .yaml, .yml or .json files", path);
     return status;
