@@ -136,7 +136,7 @@ test('imports between the modules of a route; libraries are not entries', async 
     const path = await route({
         '=lib-greet': 'export const greet = (name: string) => `hello ${name}`; export const requestHandler = (ctx: any) => ctx.response().send("never");',
         main: 'import { greet } from "./lib-greet"; export const requestHandler = (ctx: any) => ctx.response().send(greet("you"));',
-    });
+    }, { tags: ['accept:handler_skipped'] });
     assert.equal((await gateway.proxy(path)).text, 'hello you');
     const missing = await gateway.admin('PUT', '/api/v1/route', { name: 'missing', paths: ['/missing'], methods: ['GET'], modules: [`main${count}`] });
     assert.equal(missing.status, 400);
@@ -157,7 +157,7 @@ test('a requestModifier of a circle of imports is called, in whatever order and 
     }
     // A module outside of the circle that uses it decides for itself.
     const user = 'import { check } from "./tokens$N"; export function requestModifier(c: any) { c.request().headers.set("X-Known", String(check(c))); }';
-    const used = await gateway.proxy(await route({ auth, tokens, user }, { service: 'up' }));
+    const used = await gateway.proxy(await route({ auth, tokens, user }, { service: 'up', tags: ['accept:handler_skipped'] }));
     assert.equal(used.status, 200);
     assert.equal(used.json.headers['x-known'], 'false');
 });

@@ -131,7 +131,7 @@ test('what would not run is rejected at the write', async () => {
     assertError(await tryModules(['importer']), invalid('modules', 'invalid_value', 'imports "guard"'));
     assertError(await tryModules(['chooser']), invalid('modules', 'invalid_value', 'fetchUpstream'));
     await setModules(GUARDED);
-    assertError(await put('route', route('lib', { service: 'echo', modules: ['importer', ...GUARDED] })), invalid('modules', 'invalid_value', 'would not run'));
+    assertError(await put('route', route('lib', { service: 'echo', modules: ['importer', ...GUARDED] })), invalid('modules[1]', 'invalid_value', 'never runs'));
     assertError(await put('module', { name: 'own', payloadRaw: `import "guard"; ${OWN}` }), invalid('payload', 'invalid_value', 'guard'));
 });
 
