@@ -26,7 +26,7 @@ test('applying an export changes nothing', () => withRun(async (gateway, run) =>
 
     const split = await run('export --split out');
     assert.equal(split.status, 0, split.all);
-    assert.deepEqual(readdirSync(join(gateway.dir, 'out')).sort(), ['%2E.', 'default']);
+    assert.deepEqual(readdirSync(join(gateway.dir, 'out')).sort(), ['%2E.', '.dgate-export', 'default']);
     assert.ok(existsSync(join(gateway.dir, 'out/%2E./service.a%2Fb.c.yaml')));
     assert.equal(readFileSync(join(gateway.dir, 'out/default/module.greet.ts'), 'utf8'), source);
     assert.match((await run('diff -f out')).all, /^0 to create, 0 to change, 0 to delete, [1-9]/);

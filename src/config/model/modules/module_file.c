@@ -37,12 +37,12 @@ struct module_file module_file_parse(struct str tag)
         if (tag.len > prefix.len && str_starts(tag, prefix))
             return (struct module_file){(enum module_file_use)use, tag, str_skip(tag, prefix.len)};
     }
-    return (struct module_file){MODULE_FILE_NONE};
+    return (struct module_file){.use = MODULE_FILE_NONE};
 }
 
 struct module_file module_file_of(const struct model_module *m)
 {
-    struct module_file f = {MODULE_FILE_NONE};
+    struct module_file f = {.use = MODULE_FILE_NONE};
     for (size_t i = 0; i < m->tags.n && f.use == MODULE_FILE_NONE; i++)
         f = module_file_parse(str_of(m->tags.v[i]));
     return f;
