@@ -30,8 +30,8 @@ test('sources, files, data and the lists of proxy', () => withGateway({
 
     for (const [key, value] of [['exact', true], ['set', 's']]) {
         const misspelt = await apply(gateway, { [`${key}x`]: value, routes: [] });
-        assert.match(misspelt.stderr, new RegExp(`warning.*did you mean ${key}\\?`));
-        assert.equal(misspelt.status, 0);
+        assert.match(misspelt.stderr, new RegExp(`unknown key; did you mean ${key}\\?`));
+        assert.equal(misspelt.status, 2);
     }
 
     const salted = { services: [{ name: 's', urls: ['http://127.0.0.1:1'], sticky: { cookie: 'c', salt: '${NAME}' } }] };
