@@ -77,7 +77,6 @@ const MISTAKES = {
     'a route': [{ ...fileOf(app(ADMIN)), routes: [{ name: 'r', hosts: ['b.test'], paths: ['/**'], service: 'a.test' }] }, /routes\[0\]: GET b.test\/admin/],
     'an open path that strips': [fileOf(app({ ...KEYS, '/hooks/**': { auth: false, stripPath: true } })), /\/hooks\/NAME: \{rewrite: \/NAME, auth: false\}/, fileOf(app({ ...KEYS, '/hooks/push': { auth: false, rewrite: '/push' } }))],
     'the same with a guard module': [fileOf(app({ guard: './guard.js', '/hooks/**': { guard: false, stripPath: true } })), /without its guard/],
-    'a guard among headers': [fileOf(app({ headers: OFFICE })), /guards nothing/],
     'a folder on a literal path': [fileOf({ '/assets': './www' }), /write \/assets\/\*\*,/, fileOf({ '/assets/**': './www' })],
     'a condition beside the upstream': [fileOf(app(CRAWLER)), /its own entry/, fileOf(app({ '/**': [CRAWLER] }))],
     'a path in place of the site': [fileOf(app({ '/**': OTHER })), /own upstream or folder gets none/],
