@@ -109,7 +109,7 @@ test('prune deletes only set members that the input lacks', async () => {
     const used = await post('apply', { ...fewer, routes: [{ ...SHOP.routes[0], methods: ['PUT'] }] });
     assert.equal(used.status, 400, used.text);
     assertError(used, invalid('routes[0].service', 'reference_not_found', 'service', 'users'));
-    const left = await post('apply', { set: 'shop', prune: true, secrets: [{ name: 'token', namespace: 'shop' }] });
+    const left = await post('apply', { set: 'shop', prune: true, secrets: [{ name: 'token', namespace: 'shop', data: 'y' }] });
     assert.equal(left.status, 400);
     assertError(left, invalid('secrets[0].namespace', 'reference_not_found', 'namespace', 'shop'));
 });

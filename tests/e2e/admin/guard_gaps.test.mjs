@@ -245,7 +245,7 @@ test("mTLS counts as a guard if it covers the route's hosts", async () => {
 });
 
 test('a write has ten gaps at most, and doctor has the rest', async () => {
-    const routes = [route({ policies: office }), ...Array.from({ length: 15 }, (_, i) => route({ name: `r${i}`, paths: [`/${i}/**`], stripPath: true }))];
+    const routes = [route({ policies: office }), ...Array.from({ length: 15 }, (_, i) => route({ name: `r${i}`, paths: [`/${i}/**`], hosts, stripPath: true }))];
     const { ns, gaps, warnings } = await apply({ routes });
     assert.deepEqual([gaps.length, (await doctor(ns)).length], [10, 15]);
     assert.match(warnings.at(-1), /more guard gaps/);

@@ -167,8 +167,8 @@ async function checkResponse({ id, a, b }, { path, lead = 'replaces', replace, m
     for (const [label, form] of [['a', a], ['b', b]]) {
         // A script that may read a stream waits for all of it, and then knows its length.
         const isCollected = message.isStream && form.name === 'script that reads';
-        // A program gets the true length of a body that the handlers behind it hold whole.
-        const isHeld = form.name.startsWith('program') && !a.name.startsWith('program') && !message.gzip && String(headers[`x-saw-${label}`]).split('|')[3] === String(message.body.length);
+        // Beside a program, a module gets the true length of a body that is held whole.
+        const isHeld = [a, b].some(({ name }) => name.startsWith('program')) && !message.gzip && String(headers[`x-saw-${label}`]).split('|')[3] === String(message.body.length);
         assertSaw(headers, label, message.status, isCollected || isHeld || isBodiless(message) ? { ...message, length: null } : message);
         const isBare = isBodiless(message) && message.body === '';
         const skips = isBare ? form.reads || form.skipsBare : isBodiless(message) && method !== 'HEAD' && form.name.startsWith('program');

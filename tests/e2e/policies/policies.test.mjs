@@ -162,7 +162,7 @@ test("the recipes for Kong's plugins and the examples of policies are valid", (t
     const rows = [...readFileSync('docs/guides/migration/from-kong.md', 'utf8').matchAll(/^\| `[^|]*\| `([^`|]*)` \| [^|]*\|$/gm)].map((match) => match[1]).filter((fields) => /^\w+: /.test(fields));
     assert.ok(rows.length >= 19, `${rows.length} recipes`);
     const examples = [...manual.matchAll(/^```yaml policies\n([\s\S]*?)^```$/gm)].map((match) => match[1]);
-    const exampleRoutes = examples.map((text, i) => `- name: p${i}\n  paths: [/p${i}/**]\n  methods: [GET]\n  service: s\n  policies:\n${text.replace(/^(?=.)/gm, '    ')}`);
+    const exampleRoutes = examples.map((text, i) => `- name: p${i}\n  paths: [/p${i}/**]\n  methods: [GET]\n  service: s\n  tags: [accept:quota_not_booked]\n  policies:\n${text.replace(/^(?=.)/gm, '    ')}`);
     const file = join(dir, 'kong.yaml');
     writeFileSync(file, `version: v1
 storage: { type: memory }
@@ -173,7 +173,7 @@ proxy:
     services: [{ name: s, urls: ["http://10.0.0.1"] }, { name: next, urls: ["http://10.0.0.2"] }]
     modules: [{ name: greet, payloadRaw: "export const requestModifier = () => {};" }]
     routes:
-${rows.map((fields, i) => `      - { name: r${i}, paths: [/r${i}/**], methods: [GET], service: s, ${fields} }`).join('\n')}
+${rows.map((fields, i) => `      - { name: r${i}, paths: [/r${i}/**], methods: [GET], service: ${fields.includes('dgate:upstream-auth') ? 'next' : 's'}, ${fields} }`).join('\n')}
 ${exampleRoutes.join('').replace(/^(?=.)/gm, '      ')}`);
     const { status, stdout, stderr } = spawnSync(SERVER, ['-c', file, '--check'], { encoding: 'utf8' });
     assert.equal(status, 0, stdout + stderr);
