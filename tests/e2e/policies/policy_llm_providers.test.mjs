@@ -176,7 +176,7 @@ test('credentials reach no other target, mirror, trace or log', async () => {
     assert.equal(secretsOf([rig.requests.filter(({ service }) => service !== 'a'), trace, rig.gateway.log]), undefined);
 });
 
-test('invalid credentials are rejected, their secrets cannot be deleted, and an open route is warned of', async () => {
+test('invalid credentials are rejected, their secrets cannot be deleted, and an open route must say so', async () => {
     const put = (more, policies) => rig.gateway.admin('PUT', '/api/v1/route', { name: 'bad', paths: ['/bad'], methods: ['POST'], policies: { llm: { models: { m: [{ service: 'a', ...more }] } }, ...policies } });
     const cases = [
         [{ secret: 'key-a', sigv4: SIGV4 }, '', 'invalid_value'],
@@ -200,6 +200,7 @@ test('invalid credentials are rejected, their secrets cannot be deleted, and an 
     for (const more of [{ oauth: { ...oauth(), clientSecret: 'used' } }, { sigv4: { ...SIGV4, secret: 'used' } }]) {
         await rig.gateway.admin('DELETE', '/api/v1/route/bad');
         assert.match((await put(more)).text, /anyone can call model m/);
+        assert.equal((await put(more, { auth: false })).json.success, true);
         assert.equal((await rig.gateway.admin('DELETE', '/api/v1/secret', { name: 'used' })).json.code, 'in_use');
     }
 });

@@ -55,7 +55,7 @@ spec:
                 - dgate1
                 - dgate2
               scope:
-                description: 'route: each route has its own instance of the module, with its own top-level variables; namespace: all routes share one'
+                description: 'route: each route has its own instance of the module, with its own top-level variables; namespace: all routes share one. Without it, a file that a site lists has one per site'
                 type: string
                 enum:
                 - route

@@ -169,8 +169,6 @@ const struct keys_key keys_all[] = {
     KEY("log_json", LIVE, KEYS_BOOL, log_json, .doc = "log one JSON object per line"),
     UNUSED("log_color", "the log has no colours", "colours in the log"),
     UNUSED("stats?", "metrics are on by default", "in DGate 1's sample files"),
-    UNUSED("proxy.enable_console_logger", "proxy.console_log_level selects the output of modules",
-           "in DGate 1's sample file"),
     UNUSED("Logger", "only log_level and log_json are configurable", "DGate 1's logger settings"),
     KEY("node_id", LIVE, KEYS_STRING, node_id, .max = NODE_BYTES, .check = text_checks_node,
         .doc = "name of this node in its cluster; empty: the host name"),
@@ -214,6 +212,8 @@ const struct keys_key keys_all[] = {
         .doc = "turn encryption at rest off: use the keys to convert the store to plaintext"),
 
     MAP("proxy", "proxy listener"),
+    UNUSED("proxy.enable_console_logger", "proxy.console_log_level selects the output of modules",
+           "in DGate 1's sample file"),
     KEY("proxy.host", RESTART, KEYS_HOSTS, proxy.hosts, .default_text = "0.0.0.0",
         .max = MODEL_NAME_MAX, .check = address_check_host, .guards = true,
         .doc = "IP addresses to listen on"),

@@ -21,9 +21,10 @@ static inline void config_text_write(const char *text)
 static inline struct config *config_text_load(void)
 {
     struct config *c = NULL;
-    struct err e = {0};
-    if (config_file_load(config_text_file, &c, NULL, NULL, &e) != ERR_OK)
-        fail_msg("%s", e.msg);
+    struct model_problems problems = {0};
+    if (!config_file_load(config_text_file, &c, NULL, &problems))
+        fail_msg("%s", problems.v[0].text);
+    model_problems_finish(&problems);
     return c;
 }
 
