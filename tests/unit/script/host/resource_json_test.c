@@ -68,6 +68,7 @@ static void assert_declared(enum model_kind kind, struct buf *b, const char *nam
         if (!str_contains(declared, str_of(line)))
             fail_msg("interface %s lacks%s", name, line);
     }
+    absent += count(declared, "\n    readonly endpoints: "); /* the runtime adds it */
     assert_int_equal(count(declared, "\n    readonly "), json_object_size(exposed) + absent);
     json_decref(exposed);
     buf_clear(b);
