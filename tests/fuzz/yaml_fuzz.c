@@ -43,13 +43,15 @@ static void check_value(json_t *value)
     buf_finish(&b);
 }
 
-/* json_document_parse() must agree with json_text_parse(). */
+/* json_document_parse() must agree with json_text_parse(), unless a number would lose digits. */
 static void check_document(struct str text, const json_t *value)
 {
     struct value_lines *lines = NULL;
     struct err e = {0};
     json_t *document = json_document_parse(text, NULL, NULL, &lines, &e);
-    assert((document != NULL) == (value != NULL) && (document != NULL) == (lines != NULL));
+    const bool is_inexact = document == NULL && strstr(e.msg, "would lose") != NULL;
+    assert(is_inexact || (document != NULL) == (value != NULL));
+    assert((document != NULL) == (lines != NULL));
     if (document != NULL)
         assert(json_equal(document, value) && value_lines_get(lines, "") > 0);
     value_lines_destroy(lines);

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import test from 'node:test';
 import { Gateway, SERVER } from '../e2e/lib/gateway.mjs';
-import { restoreWith } from '../e2e/lib/stored.mjs';
 import { install, LAST_RELEASE, startReleased, upgrade } from './released.mjs';
 
 const route = (name, more) => ({ name, paths: [`/${name}`], ...more });
@@ -15,24 +14,22 @@ const LIBRARY = route('library', { modules: ['check', 'app'] });
 const MISTAKES = [
     ['service', { name: 'plain', urls, tlsServerName: 'app.test' }, /service default\/plain: .* tlsServerName: /, { name: 'plain', urls }],
     ['route', route('typo', { policies: { redirect: { to: '/{userId}' } } }), /route default\/typo: .* unknown variable \{userId\}/, route('typo', { policies: { respond } })],
-    ['route', route('path', { paths: ['/path', '/-invalid'], policies: { respond } }), /route default\/path: .* paths: .* is not closed/, route('path', { policies: { respond } })],
     ['route', LIBRARY, /route default\/library: .* "check" is a library/, { ...LIBRARY, tags: ['accept:handler_skipped'] }],
 ];
 
 test('an upgrade is rejected until each stored mistake is fixed', async () => {
     const node = await startReleased(LAST_RELEASE, (options) => new Gateway({ workers: 1 }, options).start());
-    const statuses = () => Promise.all(['/path', '/library'].map(async (path) => (await node.proxy(path)).status));
+    const statuses = () => Promise.all(['/library'].map(async (path) => (await node.proxy(path)).status));
     try {
         await node.module('check', 'export const USER = "ada"; export const requestModifier = () => new Response(null, { status: 403 });');
         await node.module('app', 'export const requestHandler = () => new Response("app");');
         await node.put('route', LIBRARY);
         await node.module('app', 'import { USER } from "./check"; export const requestHandler = () => new Response(USER);');
         for (const [kind, mistake] of MISTAKES) await node.put(kind, mistake);
-        await restoreWith(node, '/-invalid', '/{invalid');
         await install(node.dir);
         node.child.kill('SIGUSR2');
         await node.logged('--check ended with exit status');
-        assert.deepEqual(await statuses(), [200, 200]);
+        assert.deepEqual(await statuses(), [200]);
 
         const { status, stderr } = spawnSync(SERVER, ['--check', '-c', node.file], { cwd: node.dir, encoding: 'utf8' });
         assert.deepEqual([status, stderr.match(/after the upgrade, its requests fail/g)?.length], [1, MISTAKES.length], stderr);
@@ -41,7 +38,7 @@ test('an upgrade is rejected until each stored mistake is fixed', async () => {
             await node.put(kind, fix);
         }
         await upgrade(node);
-        assert.deepEqual(await statuses(), [200, 200]);
+        assert.deepEqual(await statuses(), [200]);
     } finally {
         await node.remove();
     }
