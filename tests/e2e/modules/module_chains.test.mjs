@@ -16,6 +16,7 @@ const BUFFERS = {
     request: 'export function requestModifier(ctx) { if (ctx.get("never")) ctx.request().readBody(); }',
     response: 'export function responseModifier(ctx) { if (ctx.get("never")) ctx.upstream().readBody(); }',
 };
+const BUFFERING = new Set(['reads', 'reads the stream of a buffered body', 'script that reads']);
 // Runs before the pair, and replaces the body if the client asks for that.
 const REPLACES = {
     request: 'export function requestModifier(ctx) { if (ctx.request().headers.has("X-Replace")) ctx.request().writeBody("replaced"); }',
@@ -171,7 +172,8 @@ async function checkResponse({ id, a, b }, { path, lead = 'replaces', replace, m
         const isHeld = [a, b].some(({ name }) => name.startsWith('program')) && !message.gzip && String(headers[`x-saw-${label}`]).split('|')[3] === String(message.body.length);
         assertSaw(headers, label, message.status, isCollected || isHeld || isBodiless(message) ? { ...message, length: null } : message);
         const isBare = isBodiless(message) && message.body === '';
-        const skips = isBare ? form.reads || form.skipsBare : isBodiless(message) && method !== 'HEAD' && form.name.startsWith('program');
+        // As with any fetch(), a program gets no body for HEAD, 204 or 304, even if a handler behind it wrote one.
+        const skips = isBare ? form.reads || form.skipsBare : isBodiless(message) && form.name.startsWith('program');
         if (form.reads) assert.equal(headers[`x-read-${label}`], skips ? undefined : `[${message.body}]`);
         const isStream = message.isStream && !form.reads;
         const length = message.isStream && (form.reads || form.name === 'starts a read and returns') ? null : message.length;
@@ -188,6 +190,8 @@ async function checkRequest({ id, a, b }, { chunks, lead = 'replaces', replace, 
     let message = { method: 'POST', path: '/p', q: '0', trail: '>', etag: 'first', ...first };
     for (const [label, form] of [['a', a], ['b', b]]) {
         if (form.raw && message.gzip) return; // it would take the compressed bytes for text
+        // A body that a program passes on whole has its length, also if the client sent none.
+        if (label === 'b' && a.name === 'program that passes the body' && (lead === 'buffers' || BUFFERING.has(form.name))) message.length ??= message.body.length;
         steps.push([label, form, message]);
         const isSame = form.body?.(message.body, label) === message.body; // a body that is written back as it came
         message = {
@@ -230,11 +234,11 @@ test('the Request of a program does not show the changes of later modules', asyn
     assert.equal((await gateway.proxy('/own/a')).text, '/own/a null');
 });
 
-test('a module that responds ends the request, also for a program before it', async () => {
-    await addRoute('denied', 'export default { fetch: (request) => fetch(request).then(() => new Response("passed")) };',
+test("a program's fetch() gets the response of a later module that rejects the request", async () => {
+    await addRoute('denied', 'export default { fetch: (request) => fetch(request).then(async (r) => new Response(`[${await r.text()}]`, { status: r.status })) };',
         'export const requestModifier = () => new Response("denied", { status: 403 });');
     const { status, text } = await gateway.proxy('/denied/length');
-    assert.deepEqual([status, text], [403, 'denied']);
+    assert.deepEqual([status, text], [403, '[denied]']);
 });
 
 test('a late read of a missing body does not end the next module', async () => {
