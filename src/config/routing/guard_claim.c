@@ -45,8 +45,7 @@ bool guard_claim_tells_slash_apart(const struct model_route *own, const struct m
            restrictions_accepts(&guarded->tags, "guard_spelling");
 }
 
-/* Returns the route's own respond section if that has the status 403 or 404, or NULL. */
-static const json_t *denial_of(const struct model_route *route)
+const json_t *guard_claim_denial_of(const struct model_route *route)
 {
     const json_t *section = json_object_get(route->policies, "respond");
     const json_int_t status = json_get_int(section, "status");
@@ -56,7 +55,7 @@ static const json_t *denial_of(const struct model_route *route)
 /* The response for a host's remaining paths hides nothing. */
 static const json_t *denial_at(const struct model_route *route, const struct path_pattern *pattern)
 {
-    const json_t *section = denial_of(route);
+    const json_t *section = guard_claim_denial_of(route);
     const struct str text = path_pattern_canonical(pattern);
     return str_eq(text, STR("/")) ||
                    (str_eq(text, STR("/*")) && json_object_get(section, "unless") == NULL)
@@ -66,7 +65,7 @@ static const json_t *denial_at(const struct model_route *route, const struct pat
 
 enum guard_claim_reach guard_claim_reach_of(const struct model_route *route)
 {
-    if (restrictions_has_own(route) || denial_of(route) != NULL)
+    if (restrictions_has_own(route) || guard_claim_denial_of(route) != NULL)
         return has_tag(route, RESTRICTIONS_BYPASS_TAG) ? GUARD_CLAIM_PAGES : GUARD_CLAIM_BELOW;
     /* Options for a module of the namespace may make it stricter. */
     return guard_settings_any((struct guard_settings){.route = route}) ||

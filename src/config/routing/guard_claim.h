@@ -16,6 +16,9 @@ enum guard_claim_reach {
 
 enum guard_claim_reach guard_claim_reach_of(const struct model_route *route);
 
+/* Returns the route's own respond section if that has the status 403 or 404, or NULL. */
+const json_t *guard_claim_denial_of(const struct model_route *route);
+
 /* Returns a new reference to the cover of a pattern with that reach, or NULL. */
 struct path_pattern *guard_claim_cover(struct path_pattern *p, enum guard_claim_reach reach)
     __attribute__((warn_unused_result));

@@ -1,16 +1,18 @@
 #include "proxy/request/proxy_guards.h"
 
 #include "config/routing/guard_clearance.h"
+#include "config/routing/guard_new_path.h"
 #include "config/routing/known_mistakes.h"
 #include "config/routing/path_ambiguity.h"
 #include "core/base/log.h"
 #include "core/codec/url.h"
 #include "core/credentials/credential.h"
+#include "proxy/catalog/catalog_backends.h"
+#include "proxy/catalog/catalog_service.h"
 #include "proxy/request/client_ip.h"
 #include "proxy/request/proxy_ambiguity.h"
 #include "proxy/request/proxy_error.h"
 #include "proxy/request/proxy_listener.h"
-#include "proxy/request/proxy_rewritten.h"
 
 /* Any client can repeat the request, so only the first of each route is a warning. */
 static struct str note(const struct proxy_request *r, struct str text)
@@ -39,14 +41,22 @@ static enum proxy_action reject_complex(struct proxy_request *r)
                               "path matching exceeded its work limit", (struct str){0});
 }
 
+static const struct model_service *find_service(void *catalog, const char *ns, const char *name)
+{
+    const struct catalog_service *s = catalog_backends_resolve(catalog, ns, name).service;
+    return s != NULL ? s->model : NULL;
+}
+
 static __attribute__((noinline)) enum proxy_action check_rewritten(
     struct proxy_request *r, const struct router_request *request, const struct router_match *m)
 {
     char text[GUARD_COVER_TEXT_SIZE] __attribute__((uninitialized));
-    const enum router_result result = proxy_rewritten_check(r, request, m, text);
+    struct guard_cover cover = catalog_route_cover(r->route, r->ns->router);
+    const enum router_result result = guard_new_path_check(
+        &cover, request, m, (struct guard_new_path_services){find_service, r->proxy->catalog});
     if (result == ROUTER_TOO_COMPLEX)
         return reject_complex(r);
-    return result == ROUTER_FOUND ? reject(r, text) : PROXY_NEXT;
+    return result == ROUTER_FOUND ? reject(r, guard_cover_describe(&cover, text)) : PROXY_NEXT;
 }
 
 static __attribute__((noinline)) enum proxy_action reject_mistake(struct proxy_request *r)

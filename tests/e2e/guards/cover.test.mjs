@@ -146,20 +146,37 @@ test('a route that would get 403 on its own path is rejected', async () => {
 
 test('a rewrite into a guarded path is rejected, or gets 403 if the guard came later', async () => {
     const strips = ['/en/**', { stripPath: true }];
-    const { ns, put, send } = await create([all, strips, ['~/v1/(.*)', { policies: { rewrite: { path: '/{1}' } } }],
+    const { ns, put, send, explain } = await create([all, strips, ['~/v1/(.*)', { policies: { rewrite: { path: '/{1}' } } }],
         ['/b/**', { service: undefined, backends: [{ service: 's', policies: { rewrite: { prefix: '/' } } }] }]]);
     await gateway.put('service', { name: 'other', namespace: ns, urls: [`http://127.0.0.1:${app.address().port}/other`] });
     await put('apart', ['/apart/**', { stripPath: true, service: 'other' }]);
     assert.equal(await send('/en/admin'), 200);
     assert.match((await put('g', ['/admin', office])).json.warnings.join(), /\/en\/admin reaches .*so it gets 403/);
-    for (const path of ['/en/admin', '/en/admin/x', '/en/ADMIN', '/en/admin%2Fx', '/v1/admin', '/b/admin']) assert.equal(await send(path), CLOSED, path);
-    for (const path of ['/en/shop', '/en', '/en/a%2Fb', '/apart/admin']) assert.equal(await send(path), 200, path);
+    for (const path of ['/en/admin', '/en/admin/x', '/en/ADMIN', '/en/admin%2Fx', '/v1/admin', '/b/admin'])
+        assert.deepEqual([await send(path), await explain(path)], [CLOSED, CLOSED], path);
+    for (const path of ['/en/shop', '/en', '/en/a%2Fb', '/apart/admin']) assert.deepEqual([await send(path), await explain(path)], [200, 'matched'], path);
     await gateway.logged('GET /en/admin needs the access of route g, which route r1 lacks; repeat it there, or add the tag accept:path_bypass to route r1');
     assert.match((await put('new', ['/de/**', { stripPath: true }])).json.error, /\/de\/admin reaches .*accept:path_bypass to route new$/);
     assert.match((await put('new', ['/ops/**', office, { stripPath: true }])).json.error, /reaches \/ops\S* of route/);
     await put('r1', [...strips, tags('accept:path_bypass')]);
     await put('r2', ['/fr/**', { stripPath: true, policies: { access: false } }, tags('guard-source:docker', 'docker:Container/a', 'public')]);
     assert.deepEqual([await send('/en/admin'), await send('/fr/admin'), await send('/fr/shop')], [200, CLOSED, 200]);
+});
+
+test('the same holds for a path that responds with 404, unless the rewrite leads only there', async () => {
+    const rewrite = (path, to) => [path, { policies: { rewrite: to } }];
+    const hide = (path) => [path, respond(404), { service: undefined }];
+    const { ns, put, send } = await create([all, ['/en/**', { stripPath: true }], rewrite('/files/**', { prefix: '/private' }), rewrite('/pages/{name}', { path: '/{name}.php' })]);
+    await gateway.put('service', { name: 'other', namespace: ns, urls: [`http://127.0.0.1:${app.address().port}/other`] });
+    await put('apart', ['/apart/**', { stripPath: true, service: 'other' }]);
+    assert.match((await put('git', hide('/.git'))).json.warnings.join(), /\/en\/\.git reaches .*so it gets 403/);
+    for (const [name, path] of [['private', '/private/**'], ['php', '/*.php']]) assert.equal((await put(name, hide(path))).status, 201);
+    for (const path of ['/en/.git', '/en/.git/config', '/en/.GIT/config', '/en/private/a', '/en/a/b.php']) assert.equal(await send(path), CLOSED, path);
+    for (const path of ['/en/shop', '/files/a', '/pages/a', '/apart/.git/config']) assert.equal(await send(path), 200, path);
+    assert.match((await put('new', ['/de/**', { stripPath: true }])).json.error, /\/de\/\S+ reaches .*accept:path_bypass to route new$/);
+    assert.equal((await put('new', rewrite('/downloads/**', { prefix: '/private/downloads' }))).status, 201);
+    await put('r1', ['/en/**', { stripPath: true }, tags('accept:path_bypass')]);
+    assert.equal(await send('/en/.git'), 200);
 });
 
 test('an open route beside guarded expressions serves no spelling of their paths', async () => {

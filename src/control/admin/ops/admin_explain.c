@@ -6,6 +6,8 @@
 
 #include "config/model/model_listener.h"
 #include "config/model/policies/policies.h"
+#include "config/model/services/service_sharing.h"
+#include "config/routing/guard_new_path.h"
 #include "config/routing/path_ambiguity.h"
 #include "config/routing/route_explain.h"
 #include "control/admin/admin_authz.h"
@@ -177,6 +179,39 @@ static json_t *describe_ambiguity(const struct job *j, const struct catalog_rout
                         is_named ? bypassed->model->name : "");
 }
 
+struct services {
+    struct store_read *read;
+    VEC_OF(struct model_resource *); /* those that have been read */
+};
+
+static const struct model_service *find_service(void *user, const char *ns, const char *name)
+{
+    struct services *s = user;
+    struct model_ref ref = {.kind = MODEL_SERVICE, .ns = str_of(ns), .name = str_of(name)};
+    struct str value = {0};
+    struct err e = {0};
+    if (!stored_resource_get(s->read, &ref, &value) &&
+        !(service_sharing_split(str_of(name), &ref.ns, &ref.name) &&
+          stored_resource_get(s->read, &ref, &value)))
+        return NULL;
+    struct model_resource *r = model_decode_stored(MODEL_SERVICE, store_value_json(value), &e);
+    vec_push(s, r);
+    return r != NULL ? &r->service : NULL;
+}
+
+static enum router_result check_new_path(const struct job *j, struct guard_cover *cover,
+                                         const struct router_request *request,
+                                         const struct router_match *m)
+{
+    struct services s = {.read = j->read};
+    const enum router_result result =
+        guard_new_path_check(cover, request, m, (struct guard_new_path_services){find_service, &s});
+    for (size_t i = 0; i < s.n; i++)
+        model_destroy(s.v[i]);
+    vec_finish(&s);
+    return result;
+}
+
 /* Makes the checks of proxy/request/proxy_guards.h. Returns false at their work limit. */
 static bool check_guards(const struct job *j, const struct router *router,
                          const struct router_request *request, const struct router_match *m,
@@ -197,13 +232,18 @@ static bool check_guards(const struct job *j, const struct router *router,
         return true;
     }
     enum router_result result = guard_cover_check(&cover, request, m->pattern);
+    if (result == ROUTER_NO_PATH) {
+        result = path_ambiguity_check(&a, m, cover.own);
+        if (result == ROUTER_FOUND) {
+            *ret = (struct rejection){"ambiguous_path", describe_ambiguity(j, a.bypassed)};
+            return true;
+        }
+    }
+    if (result == ROUTER_NO_PATH && router_marks_version(router) != 0)
+        result = check_new_path(j, &cover, request, m);
     if (result == ROUTER_FOUND) {
         *ret = (struct rejection){"path_guarded",
                                   json_sprintf("it needs %s", guard_cover_describe(&cover, text))};
-    } else if (result == ROUTER_NO_PATH) {
-        result = path_ambiguity_check(&a, m, cover.own);
-        if (result == ROUTER_FOUND)
-            *ret = (struct rejection){"ambiguous_path", describe_ambiguity(j, a.bypassed)};
     }
     return result != ROUTER_TOO_COMPLEX;
 }

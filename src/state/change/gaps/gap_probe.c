@@ -23,6 +23,7 @@ struct search {
     struct gap_probe *probe;
     struct route_samples_route *routes[2]; /* the guarded one, and the other */
     struct route_target targets[2];
+    const struct model_route *hidden; /* the route whose paths a denial hides */
     struct router *router;
     char host[HOST_SIZE]; /* "": any */
     const char *methods[METHODS_MAX];
@@ -295,17 +296,47 @@ static bool is_reached_by_both(struct search *s, struct str path)
     return found;
 }
 
+static bool finds_hidden(struct search *s, struct str path)
+{
+    struct router_match m __attribute__((uninitialized));
+    const struct route_samples_route *denial = s->routes[0];
+    const struct route_samples_route *hidden =
+        winner_of(s, path, &m) == denial
+            ? guard_rewrite_find_hidden(s->router, s->sample.request, denial)
+            : NULL;
+    s->hidden = hidden != NULL ? hidden->model : NULL;
+    return hidden != NULL &&
+           gap_target_shared(s->probe->scope, s->hidden, s->routes[1]->model, s->targets) &&
+           guard_rewrite_is_checked(&s->targets[1], &s->targets[0]) &&
+           !guard_rewrite_names_hidden(s->router, s->sample.request, denial, &s->targets[1]);
+}
+
+/* Returns the route whose paths the guarded one denies, if the other may reach them, or NULL. */
+static const struct model_route *hidden_route(struct gap_probe *p)
+{
+    struct search s;
+    bool found = false;
+    if (!guard_rewrite_is_used((struct guard_settings){p->scope->v[p->other].model, p->scope->ns}))
+        return NULL;
+    const bool meet = begin(&s, p, OF_BOTH);
+    s.method_count = 1;
+    for (size_t i = 0; meet && !found && i < s.routes[0]->n; i++)
+        found = try_overlap(&s, s.routes[0]->v[i], s.routes[0]->v[i], finds_hidden);
+    return end(&s, found) ? s.hidden : NULL;
+}
+
 bool gap_probe_rewritten(struct gap_probe *p)
 {
     struct search s;
     struct route_target targets[2];
     bool found = false;
-    if (!gap_target_shared(p->scope, p->scope->v[p->guarded].model, p->scope->v[p->other].model,
-                           targets) ||
-        !gap_target_may_meet(targets))
-        return false;
     const struct model_route *guarded = p->scope->v[p->guarded].model;
     const struct model_route *other = p->scope->v[p->other].model;
+    if (guard_rewrite_is_denial(guarded))
+        guarded = hidden_route(p);
+    if (guarded == NULL || !gap_target_shared(p->scope, guarded, other, targets) ||
+        !gap_target_may_meet(targets))
+        return false;
     p->is_closed = guard_rewrite_is_checked(&targets[1], &targets[0]) &&
                    gap_scope_target(p->scope, guarded) == guarded &&
                    gap_scope_target(p->scope, other) == other;

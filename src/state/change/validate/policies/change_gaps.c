@@ -8,6 +8,7 @@
 #include "config/model/model_listener.h"
 #include "config/model/roles.h"
 #include "config/routing/guard_claim.h"
+#include "config/routing/guard_rewrite.h"
 #include "core/codec/json/json_access.h"
 #include "state/change/gaps/gap_claims.h"
 #include "state/change/gaps/gap_target.h"
@@ -149,6 +150,13 @@ enum relation {
     ENTANGLED /* through a rewrite, which any route may block */
 };
 
+static bool may_reach_denied(const struct check *c, const struct model_route *route,
+                             const struct model_route *other)
+{
+    return guard_rewrite_is_denial(other) &&
+           guard_rewrite_is_used((struct guard_settings){route, c->scope.ns});
+}
+
 static enum relation relation_to_written(struct check *c, struct gap_terms_route other)
 {
     const struct gap_terms_route written = c->scope.v[0].terms;
@@ -158,6 +166,9 @@ static enum relation relation_to_written(struct check *c, struct gap_terms_route
     const bool shares_host =
         model_listener_hosts_overlap(&written.model->match.hosts, &other.model->match.hosts);
     if (shares_target && (other.has_identity || (shares_host && gap_target_may_meet(targets))))
+        return ENTANGLED;
+    if (shares_host && (may_reach_denied(c, written.model, other.model) ||
+                        may_reach_denied(c, other.model, written.model)))
         return ENTANGLED;
     return shares_host && gap_terms_may_overlap(written.model, other.model) ? OVERLAPS : UNRELATED;
 }

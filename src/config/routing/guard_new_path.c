@@ -1,4 +1,4 @@
-#include "proxy/request/proxy_rewritten.h"
+#include "config/routing/guard_new_path.h"
 
 #include <string.h>
 
@@ -8,22 +8,18 @@
 #include "config/routing/path_ambiguity.h"
 #include "config/routing/path_readings.h"
 #include "core/codec/json/json.h"
-#include "proxy/catalog/catalog_backends.h"
-#include "proxy/catalog/catalog_lookup.h"
-#include "proxy/catalog/catalog_route.h"
-#include "proxy/catalog/catalog_service.h"
-#include "proxy/request/proxy_request.h"
 
 enum { URLS_COMPARED = 8 };
 
 /* One target of the request's route. */
 struct check {
-    const struct proxy_request *r;
+    struct guard_cover *cover; /* gets the result */
+    struct guard_new_path_services services;
+    void *route;
     struct guard_settings own;
     struct backends_entry entry;
     struct route_target target;
     struct router_request request; /* with the new path */
-    struct guard_cover found;
     bool is_near;
 };
 
@@ -35,11 +31,11 @@ static struct backends_entry entry_at(const struct model_route *r, size_t i)
 
 /* --- the same upstream or folder --- */
 
-static const struct catalog_service *service_of(const struct check *c, struct guard_settings s,
-                                                struct backends_entry entry)
+static const struct model_service *service_of(const struct check *c, struct guard_settings s,
+                                              struct backends_entry entry)
 {
     return entry.service != NULL && entry.service[0] != '\0'
-               ? catalog_backends_resolve(c->r->proxy->catalog, s.route->ns, entry.service).service
+               ? c->services.find(c->services.user, s.route->ns, entry.service)
                : NULL;
 }
 
@@ -59,17 +55,16 @@ static bool share_url(const struct model_strings *a, const struct model_strings 
 
 static bool shares_target(const struct check *c, struct guard_settings guarded)
 {
-    const struct catalog_service *own = service_of(c, c->own, c->entry);
+    const struct model_service *own = service_of(c, c->own, c->entry);
     const bool shares_folder = json_equal(guard_settings_section(c->own, "static.root"),
                                           guard_settings_section(guarded, "static.root")) != 0;
     for (size_t i = 0; i <= backends_count(guarded.route); i++) {
         const struct backends_entry entry = entry_at(guarded.route, i);
         const struct route_target target = route_target_of(guarded, entry, NULL);
-        const struct catalog_service *other = service_of(c, guarded, entry);
+        const struct model_service *other = service_of(c, guarded, entry);
         if (guard_rewrite_is_checked(&c->target, &target) &&
-            (shares_folder ||
-             (own != NULL && other != NULL &&
-              (own == other || share_url(&own->model->urls, &other->model->urls)))))
+            (shares_folder || (own != NULL && other != NULL &&
+                               (own == other || share_url(&own->urls, &other->urls)))))
             return true;
     }
     return false;
@@ -77,15 +72,30 @@ static bool shares_target(const struct check *c, struct guard_settings guarded)
 
 /* --- the new path --- */
 
+static struct guard_cover cover_of(const struct check *c, const void *target)
+{
+    return (struct guard_cover){c->cover->router, c->cover->settings_of,
+                                .own = c->cover->settings_of(target)};
+}
+
+static bool reaches_hidden(const struct check *c, const void *denial)
+{
+    const struct router *router = c->cover->router;
+    const void *hidden = guard_rewrite_find_hidden(router, c->request, denial);
+    return hidden != NULL && shares_target(c, c->cover->settings_of(hidden)) &&
+           !guard_rewrite_names_hidden(router, c->request, denial, &c->target);
+}
+
 static bool is_bypassed(struct check *c, void *target)
 {
-    const struct guard_settings guarded = catalog_route_settings(target);
-    if (target == c->r->route || !guard_rewrite_shares_host(c->own.route, guarded.route) ||
-        !shares_target(c, guarded))
+    const struct guard_settings guarded = c->cover->settings_of(target);
+    if (target == c->route || !guard_rewrite_shares_host(c->own.route, guarded.route) ||
+        !(guard_rewrite_is_denial(guarded.route) ? reaches_hidden(c, target)
+                                                 : shares_target(c, guarded)))
         return false;
-    c->found.guarded = target;
-    c->found.lack = guard_rewrite_lacking(c->own, guarded.route);
-    return c->found.lack.policy != NULL;
+    c->cover->guarded = target;
+    c->cover->lack = guard_rewrite_lacking(c->own, guarded.route);
+    return c->cover->lack.policy != NULL;
 }
 
 static bool covers(struct path_ambiguity *a, void *other)
@@ -97,24 +107,24 @@ static bool covers(struct path_ambiguity *a, void *other)
 static enum router_result check_path(struct check *c)
 {
     struct router_match m __attribute__((uninitialized));
-    const struct router *router = c->r->ns->router;
+    const struct router *router = c->cover->router;
     const enum router_result match = router_select(router, &c->request, &m);
     if (match == ROUTER_TOO_COMPLEX || (match == ROUTER_FOUND && is_bypassed(c, m.target)))
         return match;
     if (match != ROUTER_FOUND) {
-        m.target = c->r->route;
+        m.target = c->route;
         m.pattern = NULL;
         m.param_count = 0;
     }
-    struct guard_cover cover = catalog_route_cover(m.target, router);
+    struct guard_cover cover = cover_of(c, m.target);
     const enum router_result result = guard_cover_check(&cover, &c->request, m.pattern);
     if (result == ROUTER_TOO_COMPLEX ||
         (result == ROUTER_FOUND && cover.guarded != NULL && is_bypassed(c, cover.guarded)))
         return result;
-    cover = catalog_route_cover(c->r->route, router);
+    cover = cover_of(c, c->route);
     struct path_ambiguity a = {.router = router,
                                .request = &c->request,
-                               .target = c->r->route,
+                               .target = c->route,
                                .options = PATH_AMBIGUITY_ALL,
                                .covers = covers,
                                .cover = &cover,
@@ -127,7 +137,7 @@ static bool on_mark(void *user, const struct guarded_paths_mark *mark)
 {
     struct check *c = user;
     const struct guard_settings other =
-        catalog_route_settings(router_resolve(c->r->ns->router, mark->target));
+        c->cover->settings_of(router_resolve(c->cover->router, mark->target));
     c->is_near = mark->cover != NULL && other.route != c->own.route &&
                  !guard_source_decides(c->own.route, &other.route->tags) &&
                  !guard_settings_cover(c->own, other);
@@ -152,7 +162,7 @@ static enum router_result check_target(struct check *c, const struct router_requ
         c->request = *request;
         c->request.path = path.len > 0 ? buf_str(&path) : STR("/");
         result = path_readings_is_plain(c->request.path)
-                     ? router_each_guarded(c->r->ns->router, request->head, find_mark, c)
+                     ? router_each_guarded(c->cover->router, request->head, find_mark, c)
                      : ROUTER_FOUND;
     }
     if (result == ROUTER_FOUND)
@@ -161,25 +171,21 @@ static enum router_result check_target(struct check *c, const struct router_requ
     return result;
 }
 
-enum router_result proxy_rewritten_check(const struct proxy_request *r,
-                                         const struct router_request *request,
-                                         const struct router_match *m,
-                                         char why[GUARD_COVER_TEXT_SIZE])
+enum router_result guard_new_path_check(struct guard_cover *cover,
+                                        const struct router_request *request,
+                                        const struct router_match *m,
+                                        struct guard_new_path_services services)
 {
-    const struct guard_settings own = catalog_route_settings(r->route);
+    const struct guard_settings own = cover->own;
     for (size_t i = 0; i <= backends_count(own.route); i++) {
-        struct check c = {r, own, .entry = entry_at(own.route, i)};
+        struct check c = {cover, services, m->target, own, .entry = entry_at(own.route, i)};
         c.target = route_target_of(own, c.entry, NULL);
         const enum router_result result = c.target.strips || c.target.rewrite != NULL
                                               ? check_target(&c, request, m)
                                               : ROUTER_NO_PATH;
         if (result == ROUTER_FOUND) {
-            struct guard_cover cover = catalog_route_cover(r->route, r->ns->router);
-            cover.guarded = c.found.guarded;
-            cover.lack = c.found.lack;
-            cover.fix =
+            cover->fix =
                 (struct guard_claim_fix){.text = "add the tag " RESTRICTIONS_BYPASS_TAG " to"};
-            (void)guard_cover_describe(&cover, why);
         }
         if (result != ROUTER_NO_PATH)
             return result;
