@@ -1,3 +1,5 @@
+set: saas-api # what "dgate apply --prune" may delete
+
 # The values of these secrets live on each server.
 secrets:
   - name: JWT_SECRET

@@ -14,11 +14,11 @@ getting-started/install.md: >-
   root; installation steps on a Linux server or VPS; RHEL, Rocky, Amazon Linux or Arch rpm package; arm64 or aarch64 build;
   offline installation; make fails, missing build dependency or shared library; glibc version; command not found after installing;
   which ports are used by default; default data directory; supported operating systems and platforms
-getting-started/quick-start.md: >-
+getting-started/tutorial.md: >-
   simple reverse proxy example; minimal config for beginners; hello world tutorial; proxy to a localhost port; Node.js app behind
   the proxy; start the server; getting started guide, step by step; basic working sample configuration; forward port 80 to an app
   on port 3000 or 8080; put an Express, Flask, Django, Spring Boot or .NET app behind a domain; expose my first API; try it
-  locally for development
+  locally for development; quick start; my first module; multi-tenant SaaS API; staging and production environments
 guides/kubernetes/controller.md: >-
   502 during a rolling update of pods; stale endpoints, traffic to terminating pods; CrashLoopBackOff, probe failed; controller
   does not sync resources; ServiceMonitor

@@ -1,5 +1,6 @@
 // Each complete configuration of the manual passes "dgate check --strict" and "dgate plan".
 // A YAML block is complete if it has sites or settings of the server, unless its fence is "yaml fragment".
+// tutorial.test.mjs runs those of "Getting started".
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,7 +11,7 @@ import { DGATE, dgate } from '../lib/dgate.mjs';
 import { ENV, exampleProject } from '../lib/example_project.mjs';
 import { temporaryDirectory } from '../lib/gateway.mjs';
 import { writeDatabases } from '../lib/geoip.mjs';
-import { blocksOf, examplePages, filesOf, pagesIn } from '../lib/manual.mjs';
+import { blocksOf, examplePages, filesOf } from '../lib/manual.mjs';
 
 const isComplete = ({ fence, text }) => fence === 'yaml config' || (/^yaml($| file=)/.test(fence) && /^(# dgate\.yaml$|(sites|proxy|admin|storage):)/m.test(text));
 
@@ -54,7 +55,7 @@ function prepare({ markdown, text }, i) {
     return join(dir, 'dgate.yaml');
 }
 
-const configurations = [...examplePages(), ...pagesIn('docs/getting-started'), 'README.md'].flatMap((page) => {
+const configurations = [...examplePages(), 'docs/getting-started/common-settings.md', 'README.md'].flatMap((page) => {
     const markdown = readFileSync(page, 'utf8');
     const lineOf = (text) => markdown.slice(0, markdown.indexOf(text)).split('\n').length;
     return blocksOf(markdown).filter(isComplete).map(({ text }) => ({ place: `${page}:${lineOf(text)}`, markdown, text }));

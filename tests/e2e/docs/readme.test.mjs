@@ -1,4 +1,4 @@
-// The README and the getting-started pages: their commands run as printed, and must end with the output
+// The README and "Safe changes": their commands run as printed, and must end with the output
 // printed below them. Only the ports differ, and "…" stands for anything.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -13,8 +13,6 @@ import { blocksOf } from '../lib/manual.mjs';
 const PAGES = [
     { file: 'README.md', from: '## Quick start', to: '## Catch a mistake', outputs: 1 },
     { file: 'README.md', from: '## Catch a mistake', to: '## Features', outputs: 1, prepare: writeReadmeSite },
-    { file: 'docs/getting-started/quick-start.md', from: '## Serve a site', to: '## Go live', outputs: 4 },
-    { file: 'docs/getting-started/first-module.md', from: '## Write it', to: '## Deploy it', outputs: 3 },
     { file: 'docs/guides/operations/safe-changes.md', from: '## Test the configuration', to: '## The pipeline', outputs: 2 },
 ];
 

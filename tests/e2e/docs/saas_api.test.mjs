@@ -1,6 +1,5 @@
-// examples/saas-api, from a pull request to a failure in production.
+// examples/saas-api on two servers. tutorial.test.mjs runs its tests and its CI script.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { cpSync, readdirSync, readFileSync } from 'node:fs';
@@ -8,7 +7,7 @@ import http from 'node:http';
 import { join } from 'node:path';
 import test from 'node:test';
 import { dgate } from '../lib/dgate.mjs';
-import { BIN, withGateway } from '../lib/gateway.mjs';
+import { withGateway } from '../lib/gateway.mjs';
 import { npmProject, writeFiles } from '../lib/npm_project.mjs';
 
 const EXAMPLE = 'examples/saas-api';
@@ -26,9 +25,9 @@ function project(t, environments) {
     return dir;
 }
 
-async function run(dir, args, expected = 0, options = {}) {
-    const { status, stdout, stderr } = await dgate(dir, args, options);
-    assert.equal(status, expected, `${args}: ${stdout}${stderr}`);
+async function run(dir, args) {
+    const { status, stdout, stderr } = await dgate(dir, args);
+    assert.equal(status, 0, `${args}: ${stdout}${stderr}`);
     return stdout + stderr;
 }
 
@@ -48,15 +47,6 @@ function token(tenant, plan, secret) {
 test('its modules have fewer than 200 lines', () => {
     const text = readdirSync(join(EXAMPLE, 'src')).map((name) => readFileSync(join(EXAMPLE, 'src', name), 'utf8')).join('');
     assert.ok(text.split('\n').length < 200);
-});
-
-test('its CI script needs no credentials, and stops a lost guard', async (t) => {
-    const dir = project(t, { staging: {}, production: {} });
-    for (const args of [['init', '-q'], ['add', '.'], ['-c', 'user.name=t', '-c', 'user.email=t@example.com', 'commit', '-qm', 'base']]) execFileSync('git', args, { cwd: dir });
-    const ci = (status) => run(dir, ['HEAD'], status, { program: join(dir, 'ci.sh'), env: { PATH: `${BIN}:${process.env.PATH}` } });
-    await ci(0);
-    writeFiles(dir, { 'dgate.yaml': `${readFileSync(join(dir, 'dgate.yaml'), 'utf8')}    /v1/export: { guard: false, module: false, service: shared }\n` });
-    assert.match(await ci(1), /! GET staging\.localhost\/v1\/export/);
 });
 
 test("it runs on two servers, and one command finds a tenant's broken shard", (t) => withGateway({ workers: 1 }, (staging) => withGateway({ workers: 1 }, async (production) => {

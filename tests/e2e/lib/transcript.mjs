@@ -26,6 +26,9 @@ export function commandsOf(file, section) {
 
 const escaped = (text) => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
 
+// Matches the whole of what a command prints.
+export const patternOf = (output) => new RegExp(`^${output.split('…').map(escaped).join('[^]*?')}$`);
+
 // Runs the commands one after the other, each as rewrite() makes it, and compares what they print, as restore() makes that.
 export async function follow(file, { section, cwd, env = {}, rewrite = (command) => command, restore = (printed) => printed }) {
     const steps = commandsOf(file, section);
@@ -33,7 +36,6 @@ export async function follow(file, { section, cwd, env = {}, rewrite = (command)
     for (const { line, command, output } of steps) {
         const { stdout } = await promisify(execFile)('bash', ['-c', rewrite(command)], { cwd, env: { ...process.env, ...env } });
         const printed = restore(stdout).replace(/\r/g, '').trim();
-        const wanted = new RegExp(`^${output.split('…').map(escaped).join('[^]*?')}$`);
-        assert.match(printed, wanted, `${file}:${line}: ${command}\n${printed}`);
+        assert.match(printed, patternOf(output), `${file}:${line}: ${command}\n${printed}`);
     }
 }
