@@ -2,7 +2,7 @@
 SHELL := /bin/bash
 BUILD ?= build
 FUZZ_SECONDS ?= 60
-CONFIG ?= config.dgate.yaml
+CONFIG ?= examples/hello/dgate.yaml
 PREFIX ?= /usr/local
 # ARCH=arm64 makes "deb", "dist" and "test-dist" cross-compile, unless this machine is arm64.
 debian_arch = $(patsubst x86_64,amd64,$(patsubst aarch64,arm64,$(1)))
@@ -46,8 +46,8 @@ sanitized:
 deps-run deps-test deps-interop deps-databases deps-docker deps-lint deps-bench deps-package deps-docs deps-acceptance deps-arm64 deps-instructions:
 	@tools/bootstrap $(@:deps-%=%)
 
-run: deps-run $(PRESET) ## install missing dependencies, make the fast build, and start the server with the example config
-	exec $(PRESET_BIN)/dgate-server -c $(CONFIG)
+run: deps-run $(PRESET) ## install missing dependencies, make the fast build, and serve examples/hello with "dgate dev"
+	exec $(PRESET_BIN)/dgate dev $(CONFIG)
 
 test: deps-test $(PRESET) ## run unit tests (ASan, UBSan), the fuzz corpora, and end-to-end tests on the fast build; SLOW=1 adds test-slow
 	@DGATE_BIN=$(PRESET_BIN) tools/test-e2e --with-unit $(if $(SLOW),,--without-slow)

@@ -1,21 +1,7 @@
 // Each admin API page is followed from top to bottom on the server that "make run" starts.
-import { copyFileSync } from 'node:fs';
-import { join } from 'node:path';
 import test from 'node:test';
-import { freePort, Gateway } from '../lib/gateway.mjs';
+import { withMakeRun } from '../lib/examples.mjs';
 import { follow } from '../lib/transcript.mjs';
 
-for (const page of ['admin-api', 'admin-api-resources', 'admin-api-state']) test(`docs/reference/${page}.md`, async () => {
-    const gateway = new Gateway({}, { env: { PORT: '0', ADMIN_PORT: '0', TEST_SERVER_PORT: `${await freePort()}` } });
-    gateway.file = join(gateway.dir, 'config.dgate.yaml');
-    copyFileSync('config.dgate.yaml', gateway.file);
-    try {
-        await gateway.startFile();
-        await follow(`docs/reference/${page}.md`, { cwd: gateway.dir, env: { A: gateway.adminUrl }, rewrite: (command) => command.replace(/\bcurl /g, 'curl -sS ') });
-    } catch (error) {
-        error.message += `\n--- log ---\n${gateway.log.slice(-3000)}`;
-        throw error;
-    } finally {
-        await gateway.remove();
-    }
-});
+for (const page of ['admin-api', 'admin-api-resources', 'admin-api-state']) test(`docs/reference/${page}.md`, (t) => withMakeRun(t, ({ cwd, env }) =>
+    follow(`docs/reference/${page}.md`, { cwd, env: { A: env.DGATE_ADMIN_API }, rewrite: (command) => command.replace(/\bcurl /g, 'curl -sS ') })));

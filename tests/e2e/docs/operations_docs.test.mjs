@@ -1,9 +1,10 @@
 // The operations and migration guides work as written. Their "$ COMMAND" lines run against the
 // server of "make run", with the page's "yaml file=NAME" blocks as files.
-import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
-import { BIN, freePort, Gateway } from '../lib/gateway.mjs';
+import { withMakeRun } from '../lib/examples.mjs';
+import { freePort } from '../lib/gateway.mjs';
 import { follow } from '../lib/transcript.mjs';
 
 const TRANSCRIPTS = [
@@ -17,26 +18,9 @@ const TRANSCRIPTS = [
 ];
 
 for (const { page, section } of TRANSCRIPTS)
-    test(`the commands of ${page} give its output`, async () => {
-        const gateway = new Gateway({}, { env: { PORT: '0', ADMIN_PORT: '0', TEST_SERVER_PORT: `${await freePort()}` } });
-        gateway.file = join(gateway.dir, 'config.dgate.yaml');
-        copyFileSync('config.dgate.yaml', gateway.file);
-        gateway.config.test_server = {};
-        try {
-            await gateway.startFile();
-            for (const [, name, text] of readFileSync(page, 'utf8').matchAll(/^```(?:yaml|nginx) file=(\S+)\n([^]*?)^```/gm))
-                writeFileSync(join(gateway.dir, name), text.replace(':8888', `:${gateway.testPort}`));
-            const env = { HOME: gateway.dir, DGATE_ADMIN_API: gateway.adminUrl, PATH: `${BIN}:${process.env.PATH}` };
-            const unused = `http://127.0.0.1:${await freePort()}`;
-            // One pass over whole ports: a second one would find 3999 in an admin port such as 39991.
-            const urls = { 8080: gateway.proxyUrl, 9080: gateway.adminUrl, 3999: unused };
-            const rewrite = (command) => command.replace(/http:\/\/127\.0\.0\.1:(\d+)/g, (url, port) => urls[port] ?? url);
-            const restore = (printed) => printed.replaceAll(unused, 'http://127.0.0.1:3999');
-            await follow(page, { section, cwd: gateway.dir, env, rewrite, restore });
-        } catch (error) {
-            error.message += `\n--- log ---\n${gateway.log.slice(-3000)}`;
-            throw error;
-        } finally {
-            await gateway.remove();
-        }
-    });
+    test(`the commands of ${page} give its output`, (t) => withMakeRun(t, async (reader, ports) => {
+        for (const [, name, text] of readFileSync(page, 'utf8').matchAll(/^```(?:yaml|nginx) file=(\S+)\n([^]*?)^```/gm))
+            writeFileSync(join(reader.cwd, name), text.replace(':8888', `:${ports[8888]}`));
+        ports[3999] = await freePort(); // an upstream that is down
+        await follow(page, { ...reader, section, restore: (printed) => printed.replaceAll(`127.0.0.1:${ports[3999]}`, '127.0.0.1:3999') });
+    }));

@@ -872,7 +872,7 @@ static void test_invalid_resources(void **state)
 static void test_example_file(void **state)
 {
     (void)state;
-    struct outcome o = load_path("config.dgate.yaml");
+    struct outcome o = load_path("examples/hello/dgate.yaml");
     assert_string_equal(o.problems, "");
     assert_string_equal(o.warnings, "");
     assert_int_equal(json_array_size(json_object_get(o.c->init_resources, "routes")), 2);

@@ -1,0 +1,5 @@
+import type { Context } from "dgate";
+
+export const requestHandler = (ctx: Context): void => {
+    ctx.response().json({ message: `Hello, ${ctx.pathParam("name")}!` });
+};
