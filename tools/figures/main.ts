@@ -5,10 +5,10 @@
 //     run, run-http3      the command, commit and machine
 //     workloads           the run and the table of "make bench-workloads"
 //     workloads-modules   the same for its module workloads
-//     SCENARIO ...        their tables. "policy-*" stands for all with that prefix. Each scenario is in one region
+//     SCENARIO ...        their table. "policy-*" stands for all with that prefix. Each scenario is in one region
 import { readFileSync, writeFileSync } from 'node:fs';
 import { drawChart } from './chart.mjs';
-import { describeRun, headlines, tablesOf } from './markdown';
+import { describeRun, headlines, tableOf } from './markdown';
 import { readRuns, type Results, scenariosOf } from './results';
 import { describeWorkloads, ratioOf, readWorkloads } from './workloads';
 
@@ -41,7 +41,7 @@ function generate(): Record<string, string> {
     };
     const fill = (file: string): string => readFileSync(file, 'utf8').replace(REGION, (_, begin: string, key: string, end: string) => {
         const names = key.split(' ').flatMap(take);
-        return `${begin}\n${texts[key] ?? tablesOf(all, names)}\n\n${end}`;
+        return `${begin}\n${texts[key] ?? tableOf(all, names)}\n\n${end}`;
     });
     const files = { 'README.md': fill('README.md'), [PAGE]: fill(PAGE), 'docs/images/production.svg': chartOf(main) };
     if (unused.size > 0) throw new Error(`no region of README.md or ${PAGE} has ${[...unused].join(', ')}`);

@@ -10,28 +10,36 @@ export const withRange = (n: number, [low, high]: Range): string => `${number(n)
 const line = (cells: string[]): string => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;
 export const table = (head: string[], rows: string[][]): string[] => (rows.length === 0 ? [] : [[line(head), `${'|---'.repeat(head.length)}|`, ...rows.map(line)].join('\n')]);
 
-const loadRows = ({ scenario, title, rows }: Load): string[][] => rows.map((row, i) => [
-    i === 0 ? `\`${scenario}\`: ${title}` : '',
-    row.title ?? row.side,
-    ...[row.rps, row.p50, row.p99].map(number),
-    withRange(row.cpu, row.cpuSpread),
-    row.side === row.base ? '1.00' : withRange(row.ratio, row.ratioSpread),
-]);
+type Row = [scenario: string, measurement: string, value: string, details: string];
 
-function valueRow({ scenario, what, value, unit, note }: Value, i: number, all: Value[]): string[] {
-    const text = `${Number.isInteger(value) ? value.toLocaleString('en-US') : number(value)} ${unit === 'us' ? 'µs' : unit}`.trim();
-    return [scenario === all[i - 1]?.scenario ? '' : `\`${scenario}\``, what, text, note.replace(/^target: at least [\d.]+(; )?/, '')];
+const nameOf = (side: Side): string => side.title ?? side.side;
+
+/** Compares the first side with the baseline. */
+function loadRow({ scenario, title, rows }: Load): Row {
+    const [first] = rows;
+    const base = rows.find((row) => row.side === row.base);
+    if (base === undefined) throw new Error(`the scenario ${scenario} has no baseline`);
+    const times = rows.map((row) => `${nameOf(row)}: ${number(row.cpu)} µs`).join('; ');
+    return [scenario, `${title}: CPU, ${nameOf(first)} / ${nameOf(base)}`, number(first.ratio), `${first.ratioSpread.map(number).join('–')}; ${times}`];
 }
 
-/** Whether the value is a ratio that the first row of its scenario's load table has too. */
+function valueRow({ scenario, what, value, unit, note }: Value): Row {
+    const text = `${Number.isInteger(value) ? value.toLocaleString('en-US') : number(value)} ${unit === 'us' ? 'µs' : unit}`.trim();
+    return [scenario, what, text, note.replace(/^target: at least [\d.]+(; )?/, '')];
+}
+
+/** Whether the value is the ratio that the row of its scenario's load has too. */
 const repeatsRatio = ({ scenario, what }: Value, loads: Load[]): boolean =>
     loads.some((load) => load.scenario === scenario && what.includes(': CPU, ') &&
-        load.rows.some((row) => row.side === row.base && what.endsWith(` / ${row.title ?? row.side}`)));
+        load.rows.some((row) => row.side === row.base && what.endsWith(` / ${nameOf(row)}`)));
 
-export const tablesOf = ({ loads, values }: Results, scenarios: string[]): string => [
-    ...table(['Scenario', 'Side', 'Requests/s', 'p50 ms', 'p99 ms', 'CPU µs per request', 'Ratio'], loads.filter((load) => scenarios.includes(load.scenario)).flatMap(loadRows)),
-    ...table(['Scenario', 'Measurement', 'Value', 'Details'], values.filter((value) => scenarios.includes(value.scenario) && !repeatsRatio(value, loads)).map(valueRow)),
-].join('\n\n');
+/** One table, with the rows of each scenario together. */
+export function tableOf({ loads, values }: Results, scenarios: string[]): string {
+    const all = [...loads.map(loadRow), ...values.filter((value) => !repeatsRatio(value, loads)).map(valueRow)];
+    const rows = scenarios.flatMap((scenario) =>
+        all.filter(([name]) => name === scenario).map(([, ...cells], i) => [i === 0 ? `\`${scenario}\`` : '', ...cells]));
+    return table(['Scenario', 'Measurement', 'Value', 'Details'], rows).join('');
+}
 
 export const describeMachine = (about: Machine): string => `- Machine: ${about.cores} cores (${about.cpu}), ${Math.round(about.memoryMb / 1024)} GiB, Linux ${about.kernel}`;
 
