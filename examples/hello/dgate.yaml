@@ -15,6 +15,7 @@ sites:
       upstream: 127.0.0.1:${TEST_SERVER_PORT:-8888}
       stripPath: true
       module: ./timing.ts
+      tags: [accept:path_bypass] # it reaches every path of the test server, without a guard
 
 proxy:
   port: ${PORT:-8080}

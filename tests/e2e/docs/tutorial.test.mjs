@@ -41,6 +41,7 @@ async function localize(data) {
         '203.0.113.0/24': '127.0.0.0/8',
         '/var/lib/dgate/data': data,
         'proxy:\n': 'proxy:\n  host: 127.0.0.1\n',
+        'dgate token create': `dgate --admin http://127.0.0.1:${ports[9080]} token create`,
         'dgate dev &': `dgate dev --port ${ports[8080]} --admin-port ${ports[9080]} &`,
     };
     const address = new RegExp(`${Object.keys(places).join('|')}|(?<=:|: )(80|443|8080|900[123]|9080)\\b`, 'g');
