@@ -93,6 +93,8 @@ test("the manual's files and their misspelt copies", () => withGateway({}, async
         if (validate(file) === MALFORMED.test(output)) disagreements.push(`${what}: ${output.slice(0, 300)}`);
     };
     for (const [page, file] of manualFiles()) {
+        const declared = file.secrets?.filter((secret) => Object.keys(secret).length === 1) ?? []; // apply needs their values
+        for (const { name } of declared) await gateway.put('secret', { name, data: 'x' });
         await compare(page, file);
         await compare(`${page} in upper case`, shouted(file));
         assert.ok(validate(shouted(file)), `${page}: ${JSON.stringify(validate.errors)}`);
