@@ -5,6 +5,7 @@ import { GatewayError } from "./errors";
 import { host, Num } from "./host";
 import type { LongNumbers } from "./long_numbers";
 import type { MiddlewareCall } from "./middleware/call";
+import type { Untrusted } from "./own_origin";
 import type { Request } from "./web/request";
 
 export interface Waiting {
@@ -30,7 +31,7 @@ export class RequestState implements AsyncContext {
     declare call: Promise<unknown> | undefined; // the promise that the running call waits for
     declare received: Request | undefined; // given to an application
     declare middleware: MiddlewareCall | undefined; // the layer that runs
-    declare untrustedHosts: string[] | undefined; // see own_origin.ts
+    declare untrusted: Untrusted | undefined;
     declare waitUntils: number; // unsettled promises of ctx.waitUntil()
     declare abortReason: Error | undefined; // set when the client disconnects
     declare abortListeners: Map<() => void, { readonly aborted: boolean }> | undefined;
@@ -46,7 +47,7 @@ export class RequestState implements AsyncContext {
         this.waiting = undefined;
         this.call = undefined;
         this.received = undefined;
-        this.untrustedHosts = undefined;
+        this.untrusted = undefined;
         this.middleware = undefined;
         this.waitUntils = 0;
         this.abortReason = undefined;

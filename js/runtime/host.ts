@@ -325,7 +325,7 @@ export interface Host {
     checkTarget(handle: number, service: string | undefined, url: string | undefined): string | undefined; // why next() cannot go there
     chooseTarget(handle: number, service: string | undefined, url: string | undefined): void;
     setCaller(handle: number, identity: string): void;
-    untrustedOrigin(handle: number): string; // separated by spaces; "": those of the request are trusted
+    untrustedOrigin(handle: number): string; // see src/proxy/request/own_origin.h; "": those of the request are trusted
     chooseContinuation(handle: number, position: number): void;
     markPartial(handle: number, isUsed: boolean): void;
     describeRoute(handle: number, name: string): string; // JSON

@@ -9,7 +9,7 @@ import { addMissing, Headers, type HeadersInit } from "../fields";
 import { dropOverriddenSpellings } from "../header_spellings";
 import { Encoding, host, Redirect, type Bytes } from "../host";
 import { once } from "../once";
-import { isTrustedOrigin, untrustedOriginError } from "../own_origin";
+import { untrustedOriginError } from "../own_origin";
 import { ClientSignal, isLate, keepUntilSettled, lateResult } from "../request_end";
 import { extract, ownerOf, sourceOf, takeContent, type Content } from "../web/body";
 import { givenSignal, isRequest, mayHaveBody, requestIn, requireDuplex, requireMethod, requireRedirect, requireSignal, type Request, type Signal } from "../web/request";
@@ -128,9 +128,10 @@ function start(call: Call, body: Bytes | undefined, upload?: Upload): Promise<Re
         });
         return signal === null ? answered : unlessAborted(answered, signal);
     }
-    if (!isRoute && !isTrustedOrigin(handle, call.url)) {
+    const untrusted = isRoute ? undefined : untrustedOriginError(handle, call.url);
+    if (untrusted !== undefined) {
         upload?.stop();
-        return Promise.reject(untrustedOriginError(call.url));
+        return Promise.reject(untrusted);
     }
     let head = `${call.method}\n${call.url}`;
     if (call.rawTarget !== undefined) head += ` ${call.rawTarget}`;

@@ -2,7 +2,6 @@
 // or Headers name a caller. Any other such fetch is anonymous, since a shared queue or cache may make it for any request.
 
 import { fetch, type Call, type FetchOptions } from "../builtins/http";
-import { logLine } from "../console";
 import { Context } from "../context";
 import { currentRequest, rootOf, servedRequest } from "../current";
 import { makeEnvironment } from "../environment";
@@ -11,8 +10,8 @@ import { fetchHook, type ToRoute } from "../fetch_hook";
 import { fetchUrl } from "../fetch_url";
 import { receiverOf } from "../fields";
 import { hasOriginOf } from "../forward";
-import { host, Level, Num } from "../host";
-import { isTrustedOrigin, untrustedOriginError } from "../own_origin";
+import { host, Num } from "../host";
+import { untrustedOriginError } from "../own_origin";
 import { ExecutionContext, fetchFromApplication, Position, requireResponse, sendDetached, type Loaded } from "../program_handlers";
 import { ClientSignal, isLate, lateResult } from "../request_end";
 import { applyVerdict, Verdict, type Source } from "../verdict";
@@ -28,12 +27,9 @@ export interface Rest {
     readonly hasService: boolean;
     readonly precedesTarget: boolean; // false: it is a Worker, and reaches the route's folder only through its assets
     readonly needsCaller: boolean; // what follows may reject a caller that an anonymous fetch would hide
-    readonly precedesModule: boolean; // one of the user's
 }
 
-interface Program extends Rest, Source {
-    hasWarned?: true;
-}
+type Program = Rest & Source;
 
 const FIX = "pass the client's request, as in fetch(url, request), or use middleware() and its next()";
 
@@ -129,19 +125,15 @@ export class ProgramCall extends MiddlewareCall {
         if (isLate()) return lateResult();
         const isFromClient = call.owner === handle || receiverOf(call.headers) === handle;
         // The module may mean another server, whose name the client has put in Host.
-        if ((!isFromClient || (this.module.isGuard && call.url !== url)) && !isTrustedOrigin(handle, call.url)) throw untrustedOriginError(call.url);
+        const untrusted = !isFromClient || (this.module.isGuard && call.url !== url) ? untrustedOriginError(handle, call.url) : undefined;
+        if (untrusted !== undefined) throw untrusted;
         if (!isFromClient) return this.#fetchAnonymously(call);
         const signal = call.signal instanceof ClientSignal ? null : call.signal;
         return this.pass({ request: call, url: call.url, body: call.body, signal, redirect: call.redirect });
     }
 
     #fetchAnonymously(call: Call): Promise<Response> {
-        const program = this.#program;
-        if (host.hasIdentity(this.state.handle)) {
-            if (program.needsCaller) throw new TypeError(`fetch() of a bare URL has no caller, which a later module or policy may need: ${FIX}`);
-            if (program.precedesModule && !program.hasWarned) logLine(Level.Warn, this.module.name, `fetch() of a bare URL has no caller, so later modules cannot check one: ${FIX}`);
-            program.hasWarned = true;
-        }
+        if (this.#program.needsCaller && host.hasIdentity(this.state.handle)) throw new TypeError(`fetch() of a bare URL has no caller, which a later module or policy may need: ${FIX}`);
         return this.trackFurther((number) => this.#send(call, number, Position.Anonymous));
     }
 }

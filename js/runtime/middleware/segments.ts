@@ -58,6 +58,16 @@ function takeChecks(entries: Entry[], at: number): Entry[] {
     return checks;
 }
 
+// Returns true if a fetch of the program at that index runs code that may check the caller. entries lack what precedes it.
+function needsCaller(entries: readonly Entry[], at: number, hasService: boolean): boolean {
+    return entries.some((e, i) => {
+        if (e.functions.has("fetchUpstream") || e.functions.has(FETCH_URL) || (!hasService && hasHandler(e))) return true;
+        if (i <= at) return false;
+        if (e.isGuard || isLlmOrMcp(e) || e.middleware !== undefined || e.fetch !== undefined) return true;
+        return !isPolicy(e) && (hasModifier(e) || e.functions.has("responseModifier"));
+    });
+}
+
 // Returns the handlers and layers in the order of a request. The handlers of a module precede its own layer.
 function stepsOf(all: readonly Entry[], hasService: boolean): (Entry | Layer)[] {
     const entries = all.slice();
@@ -66,10 +76,7 @@ function stepsOf(all: readonly Entry[], hasService: boolean): (Entry | Layer)[] 
         const steps: (Entry | Layer)[] = [e, ...(checks[at] as Entry[])].filter((part) => part.functions.size > 0 || part.application !== undefined);
         if (e.middleware !== undefined) steps.push({ module: e, isProgram: false, create: (context, outer) => new MiddlewareCall(context, e, outer) });
         if (!isProgramLayer(e)) return steps;
-        const later = all.slice(at + 1);
-        const isCheck = (other: Entry): boolean => hasHandler(other) || other.fetch !== undefined || (hasModifier(other) && !isPolicy(other) && other.stage !== e.stage);
-        const needsCaller = later.some((other) => other.isGuard || isLlmOrMcp(other) || other.middleware !== undefined || (!hasService && isCheck(other)));
-        return [...steps, programLayer(e, { hasService, precedesTarget: precedesTarget(e, all, hasService), needsCaller, precedesModule: !later.every(isPolicy) })];
+        return [...steps, programLayer(e, { hasService, precedesTarget: precedesTarget(e, all, hasService), needsCaller: needsCaller(entries, at, hasService) })];
     });
 }
 

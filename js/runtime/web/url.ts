@@ -1,5 +1,6 @@
 // URL of the URL standard.
 
+import { noteHostEdit } from "../own_origin";
 import type { Blob } from "./blob";
 import { revokeBlobUrl, createBlobUrl } from "./blob_urls";
 import { isInstance } from "./load";
@@ -84,6 +85,13 @@ export class URL {
         this.#href = setPart(this.#href, name, textOf(value));
     }
 
+    #setHost(name: "host" | "hostname" | "port", value: unknown): void {
+        const text = textOf(value);
+        const before = this.#href;
+        this.#set(name, text);
+        noteHostEdit(this, before, this.#href, name === "port" || (name === "host" && /:\d/.test(text.slice(text.indexOf("]") + 1))));
+    }
+
     #refill(): void {
         if (this.#params !== undefined) refill(this.#params, partOf(this.#href, "search"));
     }
@@ -130,7 +138,7 @@ export class URL {
     }
 
     set host(value: unknown) {
-        this.#set("host", value);
+        this.#setHost("host", value);
     }
 
     get hostname(): string {
@@ -138,7 +146,7 @@ export class URL {
     }
 
     set hostname(value: unknown) {
-        this.#set("hostname", value);
+        this.#setHost("hostname", value);
     }
 
     get port(): string {
@@ -146,7 +154,7 @@ export class URL {
     }
 
     set port(value: unknown) {
-        this.#set("port", value);
+        this.#setHost("port", value);
     }
 
     get pathname(): string {

@@ -45,20 +45,26 @@ static bool is_own_address(const struct proxy_request *r, struct str host)
     return str_eq(host, STR("::1")) ? has_v6 : lists(bound, host);
 }
 
-static bool is_trusted(const struct proxy_request *r, struct str authority)
+enum { TRUSTED = -1 };
+
+/* Returns TRUSTED, or a mask of enum own_origin_part. That is 0 for a known name and a known port
+ * that do not belong together. */
+static int unknown_parts(const struct proxy_request *r, struct str authority)
 {
     struct str host = {0};
     uint16_t port = 0;
     if (!url_split_authority(authority, &host, &port))
-        return false;
+        return OWN_ORIGIN_NAME | OWN_ORIGIN_PORT;
     const uint16_t usual = client_ip_secure(r) ? HTTPS_PORT : HTTP_PORT;
     if (port == 0)
         port = usual;
     if (is_bound_port(r, port))
-        return is_own_address(r, host) || is_named(r, host);
+        return is_own_address(r, host) || is_named(r, host) ? TRUSTED : OWN_ORIGIN_NAME;
     const bool is_public = port == usual || port == proxy_listener_public_port(r) ||
                            port == r->proxy->options.https_port;
-    return is_public && is_named(r, host);
+    if (is_named(r, host))
+        return is_public ? TRUSTED : OWN_ORIGIN_PORT;
+    return (is_own_address(r, host) ? 0 : OWN_ORIGIN_NAME) | (is_public ? 0 : OWN_ORIGIN_PORT);
 }
 
 static bool is_route_host(const struct proxy_request *r, struct str authority)
@@ -70,6 +76,16 @@ static bool is_route_host(const struct proxy_request *r, struct str authority)
             lists(&r->route->model->match.hosts, host));
 }
 
+static int unknown_forwarded_parts(const struct proxy_request *r)
+{
+    if (r->forwarded_host.len == 0)
+        return TRUSTED;
+    const int parts = unknown_parts(r, r->forwarded_host);
+    if (is_route_host(r, r->forwarded_host))
+        return parts;
+    return parts == TRUSTED ? OWN_ORIGIN_NAME : parts | OWN_ORIGIN_NAME;
+}
+
 char *own_origin_untrusted(const void *request)
 {
     const struct proxy_request *r = request;
@@ -77,10 +93,12 @@ char *own_origin_untrusted(const void *request)
     const struct str sent = r->down->request->authority;
     const struct str host = sent.len > 0 ? sent : STR("localhost");
     const struct str forwarded = r->forwarded_host;
-    const bool trusts_host = is_trusted(r, host);
-    if (forwarded.len == 0 || (is_route_host(r, forwarded) && is_trusted(r, forwarded)))
-        return trusts_host ? NULL : mem_printf("%s://%.*s", scheme, STR_ARG(host));
-    return trusts_host ? mem_printf("%s://%.*s", scheme, STR_ARG(forwarded))
-                       : mem_printf("%s://%.*s %s://%.*s", scheme, STR_ARG(forwarded), scheme,
-                                    STR_ARG(host));
+    const int of_host = unknown_parts(r, host);
+    const int of_forwarded = unknown_forwarded_parts(r);
+    if (of_forwarded == TRUSTED)
+        return of_host == TRUSTED ? NULL
+                                  : mem_printf("%d%s://%.*s", of_host, scheme, STR_ARG(host));
+    return of_host == TRUSTED ? mem_printf("%d%s://%.*s", of_forwarded, scheme, STR_ARG(forwarded))
+                              : mem_printf("%d%s://%.*s %d%s://%.*s", of_forwarded, scheme,
+                                           STR_ARG(forwarded), of_host, scheme, STR_ARG(host));
 }

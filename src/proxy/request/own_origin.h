@@ -5,7 +5,10 @@
 #ifndef PROXY_REQUEST_OWN_ORIGIN_H
 #define PROXY_REQUEST_OWN_ORIGIN_H
 
-/* script_exchange.untrusted_origins; request is a struct proxy_request with a route. */
+enum own_origin_part { OWN_ORIGIN_NAME = 1, OWN_ORIGIN_PORT = 2 };
+
+/* script_exchange.untrusted_origins; request is a struct proxy_request with a route. A digit before
+ * each origin has the parts that the configuration does not have at all. */
 char *own_origin_untrusted(const void *request);
 
 #endif

@@ -16,11 +16,14 @@ const SOURCES = {
     members: 'export const requestModifier = (ctx) => (ctx.caller() ? true : new Response("members only", { status: 403 }));',
     ban: 'export const requestModifier = (ctx) => (ctx.caller() ? new Response("banned", { status: 403 }) : undefined);',
     banning: 'export default { fetch: (request, env, ctx) => (ctx.caller() ? new Response("banned", { status: 403 }) : fetch(request)) };',
+    hiding: 'export const responseModifier = (ctx) => void (ctx.caller() && ctx.upstream().writeBody("hidden"));',
+    steering: 'export function fetchUpstream(ctx) { if (ctx.caller()) throw new Error("banned"); return ctx.service().urls[0]; }',
+    counting: 'export const requestFinished = () => {};',
     sign: 'export const upstreamModifier = (ctx, request) => request.headers.set("X-Signed", "yes");',
     silent: 'export const requestHandler = () => {};',
     name: 'export const requestHandler = (ctx) => new Response(String(ctx.caller()?.name));',
     retry: 'export default { fetch: (request) => fetch(request).then(() => fetch(request)) };',
-    relay: 'export default { fetch: (request, env, ctx) => ctx.fetchRoute("/plain") };',
+    relay: 'export const errorHandler = (ctx) => ctx.fetchRoute("/plain");',
     bare: 'export default { fetch: ({ url }) => fetch(url) };',
     twice: `const FORMS = {
             bare: (request) => fetch(request.url),
@@ -36,10 +39,11 @@ const SOURCES = {
             const second = FORMS[new URL(request.url).search.slice(1)](request);
             return Response.json([first, await second.then((response) => response.text(), (error) => error.message)]);
         } };`,
-    store: `export default { async fetch(request) {
+    store: `export async function errorHandler(ctx) {
+        const request = new Request("http://" + ctx.request().host + "/" + crypto.randomUUID());
         await caches.default.put(request, new Response("", { headers: { "Cache-Control": "max-age=60" } }));
         return new Response((await caches.default.match(request)) ? "stored" : "not stored");
-    } };`,
+    }`,
     // Like p-queue, Ada's request calls Bob's task when its own has ended.
     queue: `const { promise: next, resolve: add } = Promise.withResolvers();
         export default { async fetch(request, env, ctx) {
@@ -60,6 +64,12 @@ const SOURCES = {
     checking: 'import { middleware } from "dgate"; export default middleware((request) => fetch(new URL("/session", request.url)));',
     querying: 'export const requestModifier = (ctx) => fetch(`http://${ctx.request().host}/session`);',
     reporting: 'export const requestFinished = (ctx) => fetch(`http://${ctx.request().host}/session`);',
+    // The query is an edit of the client's URL.
+    editing: `export default { fetch(request) {
+        const url = new URL("/session", request.url);
+        for (const [name, value] of new URL(request.url).searchParams) url[name] = value;
+        return fetch(new URL(request.url).searchParams.get("constant") ?? url.href).catch((error) => new Response(error.message));
+    } };`,
     verifying: 'export const authenticate = async (ctx) => (await fetch(`http://${ctx.request().host}/session`)).ok && { id: "ada", issuer: "test" };',
 };
 const auth = { module: { name: 'login' } };
@@ -79,14 +89,14 @@ const withRoutes = (routes, use, more = () => ({})) => withUpstream(echo, (url) 
     return withGateway({
         workers: 1,
         modules: modulesIn([routes, extra]),
-        services: [{ name: 'app', urls: [url] }],
+        services: [{ name: 'app', urls: [url] }, { name: 'dead', urls: ['http://127.0.0.1:1'] }],
         secrets: [{ name: 'token', data: 'secret' }],
         routes: Object.entries(routes).map(([name, fields]) => ({ name, paths: [`/${name}`], ...fields })),
         ...extra,
     }, use);
 });
 
-const ANONYMOUS = { url: '/v2', later: ',', 'forwarded-for': '127.0.0.1' };
+const ANONYMOUS = { url: '/v2', 'forwarded-for': '127.0.0.1' };
 const CREDENTIALS = { key: 'key', secret: 'secret', signed: 'yes' };
 const ADA = { ...ANONYMOUS, ...CREDENTIALS, user: 'ada', private: 'ada', 'forwarded-user': 'ada', later: 'ada,ada' };
 const parsed = ({ json }) => json.map((text) => JSON.parse(text));
@@ -94,13 +104,15 @@ const parsed = ({ json }) => json.map((text) => JSON.parse(text));
 test('a bare URL has neither the identity nor the credentials that go with it', () => withRoutes({
     closed: { service: 'app', modules: ['earlier', 'twice', 'later'], policies: { auth, ...credentials } },
     nested: { service: 'app', modules: ['earlier', 'twice', 'retry', 'later'], policies: { auth, ...credentials } },
+    last: { service: 'app', modules: ['earlier', 'twice'], policies: { auth, ...credentials } },
     open: { service: 'app', modules: ['earlier', 'twice', 'later'], policies: credentials, tags: ['accept:path_bypass'] },
 }, async (gateway) => {
     for (const path of ['/closed', '/nested']) {
-        for (const [form, second] of Object.entries({ bare: ANONYMOUS, built: ANONYMOUS, request: ADA, clone: ADA, options: ADA, copied: ADA, headers: ADA }))
-            assert.deepEqual(parsed(await gateway.proxy(`${path}?${form}`)), [ADA, second].map((seen) => ({ ...seen, url: `/v2?${form}` })), `${path} ${form}`);
+        for (const form of ['request', 'clone', 'options', 'copied', 'headers'])
+            assert.deepEqual(parsed(await gateway.proxy(`${path}?${form}`)), [ADA, ADA].map((seen) => ({ ...seen, url: `/v2?${form}` })), `${path} ${form}`);
     }
-    assert.deepEqual(parsed(await gateway.proxy('/open?bare'))[1], { ...ANONYMOUS, ...CREDENTIALS, url: '/v2?bare' });
+    for (const form of ['bare', 'built']) assert.deepEqual(parsed(await gateway.proxy(`/last?${form}`))[1], { ...ANONYMOUS, url: `/v2?${form}` });
+    assert.deepEqual(parsed(await gateway.proxy('/open?bare'))[1], { ...ANONYMOUS, ...CREDENTIALS, later: ',', url: '/v2?bare' });
 }));
 
 test('before a handler, a bare URL fails', () => withRoutes({
@@ -114,19 +126,21 @@ test('before a handler, a bare URL fails', () => withRoutes({
 }));
 
 test('the Cache API does not share what copied headers may have made personal', () => withRoutes({
-    closed: { service: 'app', modules: ['twice', 'store'], policies: { auth } },
-    open: { service: 'app', modules: ['twice', 'store'] },
+    closed: { service: 'dead', modules: ['twice', 'store'], policies: { auth } },
+    open: { service: 'dead', modules: ['twice', 'store'] },
 }, async (gateway) => {
     assert.deepEqual((await gateway.proxy('/closed?built')).json, ['stored', 'not stored']);
     assert.deepEqual((await gateway.proxy('/open?built')).json, ['stored', 'stored']);
 }));
 
+const CHECKS = ['ban', 'banning', 'hiding'];
+
 test('later checks of the caller fail closed', () => withRoutes({
-    module: { service: 'app', modules: ['members'], policies: { auth } },
+    ...Object.fromEntries([...CHECKS, 'counting'].map((name) => [name, { service: 'app', modules: [name], policies: { auth } }])),
     llm: { policies: { auth, llm: { models: { fast: [{ service: 'app' }] } } } },
 }, async (gateway) => {
-    assert.equal((await gateway.proxy('/module?bare')).json[1], 'members only');
-    await gateway.logged(/later modules cannot check one.* name=twice route=module/);
+    for (const name of CHECKS) assert.match((await gateway.proxy(`/${name}?bare`)).json[1], /has no caller/, name);
+    assert.equal(parsed(await gateway.proxy('/counting?bare'))[1].url, '/counting?bare');
     for (const [path, Host] of [['/llm', '127.0.0.1'], ['/', 'guarded.test']])
         assert.match((await gateway.proxy(`${path}?bare`, { headers: { Host } })).json[1], /has no caller.*fetch\(url, request\)/, Host);
 }, (url) => ({
@@ -172,12 +186,13 @@ test("a callback queue does not make Bob's bare URL Ada's first fetch", () => wi
 
 test('20 callers pass a shared queue in each module form', () => runQueueLoad('fastq', 100));
 
-test('without a service, a bare URL does not hide a banned caller', () => withRoutes({
+test('a bare URL does not hide a banned caller', () => withRoutes({
     program: { modules: ['bare', 'banning', 'name'], policies: { auth } },
     modifier: { modules: ['bare', 'ban', 'name'], policies: { auth } },
+    upstream: { service: 'app', modules: ['steering', 'bare'], policies: { auth } },
     open: { modules: ['bare', 'banning', 'name'] },
 }, async (gateway) => {
-    for (const [path, Host, status] of [['/program', 'a', 500], ['/modifier', 'a', 403], ['/open', 'a', 200], ['/', 'guarded.test', 500], ['/', 'plain.test', 200]])
+    for (const [path, Host, status] of [['/program', 'a', 500], ['/modifier', 'a', 403], ['/upstream', 'a', 500], ['/open', 'a', 200], ['/', 'guarded.test', 500], ['/', 'plain.test', 200]])
         assert.equal((await gateway.proxy(path, { headers: { Host } })).status, status, Host + path);
 }, () => {
     const site = { guard: 'bare', auth, policies: { respond: { text: 'in', afterValidation: true } } };
@@ -185,12 +200,12 @@ test('without a service, a bare URL does not hide a banned caller', () => withRo
 }));
 
 test('the first fetch of a bare URL is anonymous too, and fails like the service', () => withRoutes({
-    closed: { service: 'app', modules: ['earlier', 'bare', 'later'], policies: { auth, ...credentials } },
+    closed: { service: 'app', modules: ['earlier', 'bare'], policies: { auth, ...credentials } },
     dead: { service: 'dead', modules: ['bare'] },
 }, async (gateway) => {
     assert.deepEqual((await gateway.proxy('/closed')).json, ANONYMOUS);
     assert.equal((await gateway.proxy('/dead')).json.code, 'upstream_connect_failed');
-}, (url) => ({ services: [{ name: 'app', urls: [url] }, { name: 'dead', urls: ['http://127.0.0.1:1'] }] })));
+}));
 
 test('a fetch of a Host that the configuration does not name reaches no server', () => {
     let requests = 0;
@@ -215,6 +230,27 @@ test('a fetch of a Host that the configuration does not name reaches no server',
         assert.equal(requests, 0);
     }));
 });
+
+test('a module that edits the URL keeps neither the name nor the port of such a Host', () => withUpstream((req, res) => res.end('other'), (other) => withRoutes({
+    edit: { service: 'app', modules: ['editing'] },
+}, async (gateway) => {
+    const { port } = new URL(other);
+    const own = new URL(gateway.proxyUrl).port;
+    for (const [Host, edit, expected] of [
+        ['127.1', `port=${port}`, /has sent that Host/],
+        [`127.1:${own}`, `port=${port}`, /has sent that Host/],
+        [`127.1:${port}`, 'protocol=https', /has sent that Host/],
+        [`client.localhost:${port}`, 'hostname=127.0.0.1', /still has the port/],
+        [`localhost:${port}`, 'host=127.0.0.1', /still has the port/],
+        [`localhost:${port}`, 'hostname=a.localhost&hostname=127.0.0.1', /still has the port/],
+        // The module has chosen both parts, or the name is the listener's.
+        [`client.localhost:${port}`, `host=127.0.0.1:${port}`, /^other$/],
+        [`client.localhost:${port}`, `hostname=127.0.0.1&port=${port}`, /^other$/],
+        [`client.localhost:${port}`, `port=${port}&hostname=127.0.0.1`, /^other$/],
+        [`localhost:${port}`, `constant=${other}`, /^other$/],
+        ['127.0.0.1:1', `port=${port}`, /^other$/],
+    ]) assert.match((await gateway.proxy(`/edit?${edit}`, { headers: { Host } })).text, expected, `${Host} ${edit}`);
+})));
 
 test('X-Forwarded-Host chooses no server or other site, and does not hide Host', () => {
     const asking = (url) => `import { middleware } from "dgate";
@@ -248,8 +284,8 @@ test('a bare URL has no client certificate, nor have its subrequests', async () 
     const { cert, key } = clients.issue(['ada']);
     await withRoutes({
         direct: { service: 'app', modules: ['twice'], policies: { headers: { request: { set: { 'X-User': '{clientCert.subject}' } } } } },
-        nested: { service: 'app', modules: ['twice', 'relay'] },
-        local: { modules: ['twice', 'relay'] },
+        nested: { service: 'dead', modules: ['twice', 'relay'] },
+        local: { modules: ['twice', 'name'] },
         plain: { service: 'app' },
     }, async (gateway) => {
         const origin = `https://127.0.0.1:${await tlsPortOf(gateway)}`;
