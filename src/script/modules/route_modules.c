@@ -403,8 +403,9 @@ static bool mentions(const struct script_module *u, struct str name)
 static bool names_editor(const struct script_module *u)
 {
     static const char *const names[] = {
-        "HTMLRewriter", "editJson",    ".text()",     ".json()",       ".arrayBuffer()", ".bytes()",
-        ".blob()",      ".formData()", ".getReader(", ".pipeThrough(", ".pipeTo(",
+        "HTMLRewriter", "editJson",  ".text()",     ".json()",     ".arrayBuffer()",
+        ".bytes()",     ".blob()",   ".formData()", ".getReader(", ".pipeThrough(",
+        ".pipeTo(",     "for await", "fromWeb(",
     };
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         if (mentions(u, str_of(names[i])))

@@ -18,7 +18,7 @@ export const middleware = (code, before = '') => `import { middleware } from "dg
     export default middleware(async (request, next, ctx) => { ${code} });`;
 
 export class Bench {
-    site = new Site({ 'www/file': 'file', 'www/large': LARGE, 'www/a.html': '<b>old</b>', 'www/a.json': '{"a":1,"secret":2}', 'www/a.txt': '{"a":1,"secret":2}' });
+    site = new Site({ 'www/file': 'file', 'www/large': LARGE, 'www/a.html': '<b>old</b>', 'www/a.json': '{"a":1,"secret":2}', 'www/a.txt': '{"a":1,"secret":2}', 'www/a.bin': '{"a":1,"secret":2}' });
     requests = 0; // that the upstream has got
     open = new Set(); // its responses that have not ended
     #count = 0;
@@ -47,7 +47,8 @@ export class Bench {
         }
         if (how === 'a.html') {
             const { range } = req.headers;
-            const type = range?.includes(',') ? 'multipart/byteranges; boundary=x' : 'text/html; charset=utf-8';
+            if (range === 'bytes=10-') return res.writeHead(416, { 'Content-Range': 'bytes */10' }).end();
+            const type = range?.includes(',') ? 'multipart/byteranges; boundary=x' : req.headers['x-type'] ?? 'text/html; charset=utf-8';
             return res.writeHead(range ? 206 : 200, { 'Content-Type': type, 'Cache-Control': 'public, max-age=600' }).end(range ? 'old' : '<b>old</b>');
         }
         if (how === 'failed') return res.writeHead(502, { 'Content-Type': 'application/json' }).end('{"code":"upstream_connect_failed"}');

@@ -182,7 +182,7 @@ eachWay('a range that is read or replaced becomes the whole body, unless the mod
         ['new Response(await (await next(new Request(request, { headers: { Range: "bytes=2-2" } }))).text())', 'a'],
     ]) {
         const path = await route(`const response = await next(); return ${result};`, bench.folder, 'import { editJson } from "dgate";');
-        for (const file of result.startsWith('editJson') ? ['a.json'] : ['a.json', 'a.txt']) {
+        for (const file of result.startsWith('editJson') ? ['a.json'] : ['a.json', 'a.txt', 'a.bin']) {
             const { status, text, headers } = await get(`${path}/${file}`, { headers: { Range: 'bytes=1-2' } });
             assert.deepEqual([status, text, headers['content-range']], [200, expected, undefined], result + file);
         }
@@ -197,10 +197,18 @@ eachWay('a range of a page passes the modules once, and cannot skip their edit',
         return new HTMLRewriter().on("b", { element(e) { e.setInnerContent("new"); } }).transform(response);`;
     for (const [source, fields] of Object.entries({ upstream: {}, cache: { policies: { cache: {} } }, folder: bench.folder })) {
         const path = await route(code, fields, 'const used = new Set();');
-        for (const [Token, Range] of ['bytes=3-5', undefined, 'bytes=3-5', 'bytes=0-', 'bytes=0-1,3-5'].entries()) {
+        for (const [Token, Range] of ['bytes=3-5', undefined, 'bytes=3-5', 'bytes=0-', 'bytes=0-1,3-5', 'bytes=10-'].entries()) {
             const { status, text, headers } = await get(`${path}/a.html`, { headers: { Token, ...(Range && { Range }) } });
             assert.deepEqual([status, text, headers['content-range']], [200, '<b>new</b>', undefined], `${source} ${Range}`);
         }
+    }
+});
+
+test('so does a range of other text, but a video keeps its own', async () => {
+    const path = await bench.route(middleware('const response = await next(); return response.status === 200 ? new Response(`${await response.text()}!`, response) : response;'));
+    for (const type of ['text/plain', 'text/css', 'application/javascript', 'application/xml', 'image/svg+xml', 'application/x-ndjson', 'application/vnd.apple.mpegurl', 'video/mp4']) {
+        const { status, text } = await get(`${path}/a.html`, { headers: { Range: 'bytes=3-5', 'X-Type': type } });
+        assert.deepEqual([status, text], type === 'video/mp4' ? [206, 'old'] : [200, '<b>old</b>!'], type);
     }
 });
 
@@ -245,6 +253,16 @@ eachWay('a returning visitor gets the edited page, and 304 for the rest', async 
         }
     }
     assert.equal((await get(`${path}/a.json`, { headers: { 'If-None-Match': '"other"' } })).status, 200);
+});
+
+test('a returning visitor gets a body that a loop has edited', async () => {
+    const path = await bench.route(middleware(`const response = await next();
+        if (response.body === null) return response;
+        let length = 0;
+        for await (const chunk of response.body) length += chunk.length;
+        return new Response(String(length), response);`));
+    const { status, text } = await get(`${path}/tagged`, { headers: { 'If-None-Match': '"1"' } });
+    assert.deepEqual([status, text], [200, '5']);
 });
 
 eachWay('an upstream and its cache settle no range or condition of an edited response', async (route) => {
@@ -337,10 +355,37 @@ eachWay('the sticky cookie names the endpoint whose response is returned', async
     assert.deepEqual([(await get(`${path}/cached`, { headers: { Cookie: cookie.split(';')[0] } })).json.url, others], [response.json.url, []]);
 });
 
-eachWay('a new response gets the sticky cookie too', async (route) => {
-    await bench.gateway.put('service', { name: 'pinned', urls: [bench.upstreamUrl], sticky: { cookie: 'at' } });
-    const path = await route('return new Response(await (await next()).text());', { service: 'pinned' });
-    assert.match((await get(`${path}/`)).headers['set-cookie'].join('\n'), /^at=.*$/);
+// Each result has the body of one call, which names the endpoint.
+async function assertPinned(path, options, label) {
+    const response = await get(`${path}/`, options);
+    const [cookie, ...others] = response.headers['set-cookie'] ?? [''];
+    assert.deepEqual([cookie.slice(0, 3), others], ['at=', []], label);
+    const again = await get(`${path}/`, { ...options, headers: { Cookie: cookie.split(';')[0] } });
+    assert.deepEqual([again.json.url, again.headers['set-cookie']], [response.json.url, undefined], label);
+}
+const putPinned = () => bench.gateway.put('service', { name: 'pinned', urls: ['a', 'b', 'c'].map((name) => `${bench.upstreamUrl}/${name}`), sticky: { cookie: 'at' } });
+
+eachWay('a new response gets the sticky cookie of the call whose body it has', async (route) => {
+    await putPinned();
+    for (const [service, call, options] of [
+        ['pinned', 'next()'],
+        ['up', 'next(request, { service: "pinned" })'],
+        ['pinned', 'next().then(() => next())'],
+        ['pinned', 'next(new Request(request.url, { headers: request.headers }))', { method: 'POST', body: 'left unread' }],
+    ]) await assertPinned(await route(`return new Response(await (await ${call}).text());`, { service }), options, call);
+});
+
+test('a new response gets the sticky cookie of a service that a later module chooses, and of any fetch of a program', async () => {
+    await putPinned();
+    const program = (code) => `export default { async fetch(request, env, ctx) { ${code} return new Response(await response.text()); } };`;
+    const choosing = 'export function requestModifier(ctx) { ctx.request().service = "pinned"; }';
+    for (const [service, ...sources] of [
+        ['up', middleware('return new Response(await (await next()).text());'), choosing],
+        ['pinned', program('const response = await fetch(request.url, { headers: Object.fromEntries(request.headers) });')],
+        ['pinned', program('ctx.waitUntil(null); await fetch(request); const response = await fetch(request);')],
+    ]) await assertPinned(await bench.route(sources, { service }), {}, sources[0]);
+    const path = await bench.route(program('const response = await fetch(request.url);'), { service: 'pinned' });
+    assert.equal((await get(`${path}/`, { headers: { Cookie: 'at=1' } })).headers['set-cookie'], undefined);
 });
 
 eachWay('work after the response can read its headers', async (route) => {

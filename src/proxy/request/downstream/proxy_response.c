@@ -25,6 +25,7 @@
 #include "proxy/request/modules/call/module_websocket.h"
 #include "proxy/request/modules/next/module_continuation.h"
 #include "proxy/request/modules/next/module_next.h"
+#include "proxy/request/modules/next/module_sticky.h"
 #include "proxy/request/modules/next/module_subrequest.h"
 #include "proxy/request/modules/steps/module_response.h"
 #include "proxy/request/modules/steps/proxy_modules.h"
@@ -48,13 +49,16 @@ static bool is_offered(struct str offer, struct str chosen)
     return false;
 }
 
-/* Returns true for a 206 that modules must get whole, if the request can be sent again. */
+/* Returns true for a 206 or 416 of a body that modules must get whole, if the request can be sent
+ * again. An edited body may be longer, and a 416 hides its type, as several ranges do. */
 static bool is_unwanted_part(const struct proxy_request *r, const struct http_head *head)
 {
-    return head->status == 206 && str_eq(r->method, STR("GET")) && r->down->request->no_body &&
-           !r->upload.replaced &&
-           module_conditions_ignores_range(r, http_head_value(&r->headers, STR("Range")),
-                                           http_head_value(&head->headers, STR("Content-Type")));
+    return (head->status == 206 || head->status == 416) && str_eq(r->method, STR("GET")) &&
+           r->down->request->no_body && !r->upload.replaced &&
+           module_conditions_ignores_range(
+               r, http_head_value(&r->headers, STR("Range")),
+               head->status == 416 ? STR("multipart/byteranges")
+                                   : http_head_value(&head->headers, STR("Content-Type")));
 }
 
 enum proxy_action proxy_response_head(struct proxy_request *r)
@@ -153,8 +157,8 @@ enum proxy_action proxy_response_send_head(struct proxy_request *r)
     if (r->modules != NULL)
         module_conditions_evaluate(r);
     const struct http_headers received = response->head.headers;
-    if (!complete_headers(r, &received) || !proxy_sticky_add_cookie(r) ||
-        (r->has_inner && !module_next_keep_sticky_cookie(r)) ||
+    if (!complete_headers(r, &received) ||
+        !(r->modules != NULL ? module_sticky_add_cookies(r) : proxy_sticky_add_cookie(r)) ||
         !proxy_policy_send_head(r, &response->head))
         return proxy_error_out_of_memory(r);
     response->status = r->segment != NULL ? module_next_status(r) : response->head.status;

@@ -5,7 +5,6 @@
 #include "proxy/request/proxy_affinity.h"
 #include "proxy/upstream/endpoint_set.h"
 #include "proxy/upstream/sticky_cookie.h"
-#include "script/script.h"
 
 size_t proxy_sticky_find(const struct proxy_request *r, const struct balance_set *candidates)
 {
@@ -49,29 +48,11 @@ static void record_endpoint(struct proxy_request *r, struct sticky_cookie_change
                                      : PROXY_COUNTER_STICKY_HIT);
 }
 
-struct str proxy_sticky_response_cookie(const struct proxy_request *r)
-{
-    if (r->service == NULL || r->service->tokens == NULL)
-        return (struct str){0};
-    const struct str name = str_of(r->service->model->upstream.sticky.cookie);
-    const struct http_headers *headers = &r->response.head.headers;
-    for (uint32_t i = headers->n; i-- > 0;) {
-        const struct http_header *h = &headers->v[i];
-        if (str_eq_nocase(h->name, STR("Set-Cookie")) && str_starts(h->value, name) &&
-            str_starts(str_skip(h->value, name.len), STR("=")))
-            return h->value;
-    }
-    return (struct str){0};
-}
-
 bool proxy_sticky_set(struct proxy_request *r)
 {
     struct sticky_cookie_change change = {.is_https = client_ip_secure(r)};
     struct sticky_cookie_token left;
     struct str cookie = {0};
-    if (r->script != NULL && r->script->chosen_position != 0 &&
-        proxy_sticky_response_cookie(r).len > 0) /* a further next() has set it */
-        return true;
     if (r->response.responder == PROXY_RESPONDER_GATEWAY && !r->attempt.started)
         return true;
     if (r->attempt.balancer.selected && r->attempt.head != NULL)

@@ -10,10 +10,6 @@
  * only while new clients would go to backup servers too. The service must have tokens. */
 size_t proxy_sticky_find(const struct proxy_request *r, const struct balance_set *candidates);
 
-/* Returns the Set-Cookie of response.head that has the name of the service's sticky cookie, or
- * nothing. */
-struct str proxy_sticky_response_cookie(const struct proxy_request *r);
-
 /* Use proxy_sticky_add_cookie(). */
 bool proxy_sticky_set(struct proxy_request *r) __attribute__((warn_unused_result));
 

@@ -18,9 +18,9 @@ bool module_conditions_has_own_range(const struct proxy_request *r)
 static bool may_be_document(struct str content_type)
 {
     const struct str type = str_trim(str_slice(content_type, 0, str_index(content_type, ';', 0)));
-    return str_eq_nocase(type, STR("text/html")) ||
-           str_eq_nocase(type, STR("application/xhtml+xml")) ||
-           str_ends_nocase(type, STR("/json")) || str_ends_nocase(type, STR("+json")) ||
+    return str_starts_nocase(type, STR("text/")) || str_ends_nocase(type, STR("json")) ||
+           str_ends_nocase(type, STR("/xml")) || str_ends_nocase(type, STR("+xml")) ||
+           str_ends_nocase(type, STR("javascript")) || str_ends_nocase(type, STR("mpegurl")) ||
            str_ends_nocase(type, STR("byteranges"));
 }
 

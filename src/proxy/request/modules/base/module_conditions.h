@@ -1,5 +1,5 @@
 /* Ranges and conditions behind modules. The upstream would settle both before anyone knows whether
- * a module edits the body. So modules that may edit get HTML and JSON whole. Another 206 that a
+ * a module edits the body. So modules that may edit get text and JSON whole. Another 206 that a
  * module does not just pass on starts the request over without Range. The client's validators are
  * compared with the modules' result. */
 #ifndef PROXY_REQUEST_MODULES_BASE_MODULE_CONDITIONS_H

@@ -24,7 +24,6 @@ struct module_next {
 
     struct proxy_failure failure; /* see script_exchange.has_failure */
     bool is_awaited;              /* middleware waits for the response phase */
-    struct str sticky_cookie;     /* what the inner request has set; empty: none */
     struct script_routes *routes; /* see module_subrequest_end(); may be NULL */
 };
 

@@ -4,7 +4,6 @@
 #include "proxy/request/forward/proxy_attempt.h"
 #include "proxy/request/forward/proxy_grpc.h"
 #include "proxy/request/forward/proxy_headers.h"
-#include "proxy/request/forward/proxy_sticky.h"
 #include "proxy/request/forward/proxy_upload.h"
 #include "proxy/request/modules/base/module_bypass.h"
 #include "proxy/request/modules/body/module_buffer.h"
@@ -137,17 +136,9 @@ enum proxy_action module_next_await(struct proxy_request *r)
         return proxy_error_out_of_memory(r);
     struct script_routes *routes = r->modules->next->routes;
     r->modules->x.is_own_error = routes->is_own_error(routes, SCRIPT_POSITION_INNER);
-    r->modules->next->sticky_cookie = proxy_sticky_response_cookie(r);
     proxy_upload_pump(r);
     return proxy_request_jump(r, module_buffer_wants_response(r) ? PROXY_BUFFER_RESPONSE
                                                                  : PROXY_MODIFY_RESPONSE);
-}
-
-bool module_next_keep_sticky_cookie(struct proxy_request *r)
-{
-    const struct str cookie = r->modules->next->sticky_cookie;
-    return cookie.len == 0 || proxy_sticky_response_cookie(r).len > 0 ||
-           http_head_add(&r->response.head.headers, &r->down->arena, STR("Set-Cookie"), cookie);
 }
 
 uint16_t module_next_status(const struct proxy_request *r)

@@ -25,10 +25,6 @@ void module_next_on_failure(struct proxy_request *r);
 /* Fails r like its service, whose failure the program has not caught. */
 enum proxy_action module_next_pass_failure(struct proxy_request *r);
 
-/* Gives r->response.head the sticky cookie of the inner request, if the modules have dropped it.
- * Returns false at the arena's limit. */
-bool module_next_keep_sticky_cookie(struct proxy_request *r) __attribute__((warn_unused_result));
-
 /* Returns the status of r->response.head for statistics, where a failed gRPC call is no 200. */
 uint16_t module_next_status(const struct proxy_request *r);
 

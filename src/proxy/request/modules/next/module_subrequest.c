@@ -35,9 +35,10 @@ struct rest {
     struct parent *parent;
     struct module_continuation *saved;
     uint32_t position;
-    bool is_own_error;    /* see script_routes */
-    struct http_head end; /* has the trailers of a further next() */
-    struct rest *next;    /* an older one */
+    bool is_own_error;           /* see script_routes */
+    struct http_head end;        /* has the trailers of a further next() */
+    struct http_headers cookies; /* see module_sticky.h */
+    struct rest *next;           /* an older one */
 };
 
 /* A copy of what subrequests take from the request that makes them, which may end first. Its run
@@ -389,11 +390,18 @@ static struct http_client *find_rest(struct script_routes *routes, uint32_t posi
     return rest != NULL ? &rest->client : NULL;
 }
 
-static bool is_own_error(struct script_routes *routes, uint32_t position)
+/* Returns the newest one with that position, anonymous or not. p may be NULL. */
+static const struct rest *rest_at(const struct parent *p, uint32_t position)
 {
-    const struct rest *rest = container_of(routes, struct parent, routes)->rests;
+    const struct rest *rest = p != NULL ? p->rests : NULL;
     while (rest != NULL && (rest->position & ~(uint32_t)SCRIPT_POSITION_ANONYMOUS) != position)
         rest = rest->next;
+    return rest;
+}
+
+static bool is_own_error(struct script_routes *routes, uint32_t position)
+{
+    const struct rest *rest = rest_at(container_of(routes, struct parent, routes), position);
     return rest != NULL && rest->is_own_error;
 }
 
@@ -484,11 +492,40 @@ struct exchange *module_subrequest_open_inner(struct proxy_request *r,
 /* Returns the further next() whose response r sends, or NULL. */
 static const struct rest *chosen_rest(const struct proxy_request *r)
 {
+    return rest_at(held_parent(r), r->modules->x.chosen_position);
+}
+
+bool module_subrequest_report_cookies(const struct proxy_request *r,
+                                      const struct http_headers *cookies)
+{
+    struct http_head copy;
+    if (r->subrequest == NULL || r->subrequest->rest == NULL)
+        return true;
+    if (!http_head_copy(&r->subrequest->parent->arena, &(struct http_head){.headers = *cookies},
+                        &copy))
+        return false;
+    r->subrequest->rest->cookies = copy.headers;
+    return true;
+}
+
+const struct http_headers *module_subrequest_inner_cookies(const struct proxy_request *r)
+{
+    const struct rest *rest = r->has_inner ? rest_at(held_parent(r), SCRIPT_POSITION_INNER) : NULL;
+    return rest != NULL ? &rest->cookies : NULL;
+}
+
+const struct http_headers *module_subrequest_further_cookies(const struct proxy_request *r,
+                                                             bool takes_any)
+{
     const struct parent *p = held_parent(r);
-    const struct rest *rest = p != NULL ? p->rests : NULL;
-    while (rest != NULL && rest->position != r->modules->x.chosen_position)
-        rest = rest->next;
-    return rest;
+    const struct rest *rest = chosen_rest(r);
+    /* After ctx.waitUntil(), the calls of a program share a position that is not theirs. */
+    if (rest == NULL && p != NULL && (takes_any || r->modules->x.chosen_position != 0)) {
+        rest = p->rests;
+        while (rest != NULL && (rest->cookies.n == 0 || rest->position == SCRIPT_POSITION_INNER))
+            rest = rest->next;
+    }
+    return rest != NULL ? &rest->cookies : NULL;
 }
 
 bool module_subrequest_has_trailers(const struct proxy_request *r)

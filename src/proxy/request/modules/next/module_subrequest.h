@@ -32,6 +32,18 @@ const struct http_headers *module_subrequest_pass_trailers(struct proxy_request 
 /* Returns true if that response has ended with trailers already. */
 bool module_subrequest_has_trailers(const struct proxy_request *r);
 
+/* If r is a continuation, gives its parent a copy of its sticky cookies (module_sticky.h). Returns
+ * false at the arena's limit. */
+bool module_subrequest_report_cookies(const struct proxy_request *r,
+                                      const struct http_headers *cookies)
+    __attribute__((warn_unused_result));
+
+/* Return what the inner request of r has reported, and the further call whose body r uses. Without
+ * such a call, takes_any selects the last one with cookies. NULL: there is none. */
+const struct http_headers *module_subrequest_inner_cookies(const struct proxy_request *r);
+const struct http_headers *module_subrequest_further_cookies(const struct proxy_request *r,
+                                                             bool takes_any);
+
 /* If r is a continuation, tells its parent that the response is a failure of the gateway. */
 void module_subrequest_mark_own_error(const struct proxy_request *r);
 
