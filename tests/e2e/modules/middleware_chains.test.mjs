@@ -1,4 +1,4 @@
-// Random chains of middleware, programs, module functions, responders and failures respond like a short model.
+// Random chains of guards, middleware, programs, module functions, responders and failures respond like a short model.
 import assert from 'node:assert/strict';
 import test, { after, before } from 'node:test';
 import { gunzipSync } from 'node:zlib';
@@ -9,7 +9,10 @@ import { seeded } from '../lib/seeded.mjs';
 const ROUTES = Number(process.env.ROUTES ?? 60);
 
 const bench = new Bench();
-before(() => bench.start());
+before(async () => {
+    await bench.start();
+    await bench.gateway.put('service', { name: 'impatient', urls: [bench.upstreamUrl], attemptTimeout: '10ms' });
+});
 after(() => bench.stop());
 
 // The query tells each module what to do. X-In and X-Out collect the modules that a message has passed.
@@ -44,6 +47,7 @@ const modifier = (id) => `export function requestModifier(ctx) {
     if (action === "own") return new Response("${id}", { status: 418 });
     if (action === "throw") throw new Error("planned");
     ctx.request().headers.set("X-In", [ctx.request().headers.get("X-In"), "${id}"].filter(Boolean).join(", "));
+    return true;
 }`;
 const WATCH = 'ctx.upstream().watchEvents({ member: "usage", onEvent: () => "drop" });';
 const around = (id, more = '') => `${modifier(id)} export function responseModifier(ctx) { ctx.upstream().headers.add("X-Out", "${id}"); ${more} }`;
@@ -71,15 +75,24 @@ const RESPONDERS = [
     { source: 'export const requestHandler = (ctx) => new Response("handler " + ctx.request().headers.get("X-In"));', result: (trail) => [200, `handler ${trail}`] },
     { source: 'export default { fetch: async (q) => new Response(`app ${q.headers.get("X-In")} ${await q.text()}`) };', result: (trail, body) => [200, `app ${trail} ${body}`] },
     { source: 'export function requestHandler() { throw new Error("planned"); }', result: () => [500, 'module_failed'] },
+    { fields: () => ({ policies: { cache: { ttl: '1m' } } }), rounds: 2, result: (trail, body) => [200, `upstream ${trail} ${body}`] },
+    { fields: () => ({ service: 'impatient' }), page: 'hang', result: () => [504, 'upstream_timeout'] },
+    { fields: () => ({ service: 'dead', policies: { errorPages: { html: { 502: 'page' }, allClients: true } } }), result: () => [502, 'page'] },
+    { fields: () => ({ service: 'dead' }), last: () => `export const fetchUpstream = () => "${bench.upstreamUrl}";`, result: (trail, body) => [200, `upstream ${trail} ${body}`] },
+    {
+        fields: () => ({ service: 'dead' }),
+        last: () => 'export const errorHandler = (ctx, error) => (error.code === "upstream_connect_failed" ? new Response("rescued", { status: 207 }) : undefined);',
+        result: () => [207, 'rescued'],
+    },
 ];
 
-// Returns [kind, id] for each function in the order of a request. Without a service, requestModifiers precede a program.
-function stepsOf(ids, hasService) {
+// Returns [kind, id] for each function in the order of a request. Without a service, requestModifiers precede a program that is no guard.
+function stepsOf(ids, hasService, guard) {
     const steps = [];
     let program = -1; // the first since the last middleware
     for (const id of ids) {
         if (id[0] === 'm') program = -1;
-        if (id[0] === 'p' && !hasService && program < 0) program = steps.length;
+        if (id[0] === 'p' && id !== guard && !hasService && program < 0) program = steps.length;
         if ('mp'.includes(id[0])) steps.push([id[0], id]);
         else steps.splice(program < 0 ? steps.length : program++, 0, ['down', id]);
         if ('aw'.includes(id[0])) steps.push(['up', id]);
@@ -113,21 +126,27 @@ test('random chains respond like the model', async () => {
         const ids = [];
         const isPure = seed % 4 === 3; // adjacent middleware shares a request
         for (const id of IDS) if (id === 'm1' || (isPure ? id[0] === 'm' : below(3) === 0)) ids.splice(below(ids.length + 1), 0, id);
-        const responder = RESPONDERS[below(seed % 3 === 0 ? 3 : RESPONDERS.length)];
+        const responder = RESPONDERS[seed % 3 === 0 ? below(3) : seed % RESPONDERS.length];
         const fields = responder.fields?.() ?? { service: undefined };
         const hasService = !('service' in fields) || fields.service !== undefined;
-        const sources = ids.map((id) => SOURCES[id[0]](id));
-        const first = ids.findLastIndex((id) => id[0] === 'p') + 1;
+        const guard = below(3) === 0 ? ids[0] : undefined;
+        const guards = guard === undefined ? [] : [await bench.module(SOURCES[guard[0]](guard))];
+        const listed = ids.slice(guards.length);
+        const sources = listed.map((id) => SOURCES[id[0]](id));
+        const first = listed.findLastIndex((id) => id[0] === 'p') + 1;
         if (responder.source) sources.splice(first + below(sources.length + 1 - first), 0, responder.source);
-        const path = await bench.route(sources, { ...fields, tags: responder.source ? [] : ['application-modules:0'] });
+        if (responder.last) sources.push(responder.last());
+        const path = await bench.route(sources, { ...fields, guards, tags: ['accept:path_bypass', ...(responder.source ? [] : ['application-modules:0'])] });
         await Promise.all(Array.from({ length: 12 }, async () => {
-            const actionOf = (id) => ('mp'.includes(id[0]) ? pick(below(6) ? PASSING : ENDING) : pick(below(8) ? ['pass'] : ['own', 'throw']));
+            const actionOf = (id) => ('mp'.includes(id[0]) ? pick(below(6) ? PASSING : ENDING.filter((action) => id !== guard || action !== 'nothing')) : pick(below(8) ? ['pass'] : ['own', 'throw']));
             const plan = Object.fromEntries(ids.map((id) => [id, actionOf(id)]));
             const sent = pick(['', 'data']);
-            const got = await bench.gateway.proxy(`${path}/${responder.page ?? 'file'}?${new URLSearchParams(plan)}`, sent ? { method: 'POST', body: sent } : {});
-            const { status, body, out } = model(stepsOf(ids, hasService), { plan, responder, sent, hasService }, []);
-            const context = { seed, plan, sent };
-            assert.deepEqual([got.status, got.text.startsWith('{') ? got.json.code : got.text, got.headers['x-out'] ?? '', context], [status, body, out.join(', '), context]);
+            const { status, body, out } = model(stepsOf(ids, hasService, guard), { plan, responder, sent, hasService }, []);
+            const context = { seed, guard, plan, sent };
+            for (let round = 0; round < (responder.rounds ?? 1); round++) {
+                const got = await bench.gateway.proxy(`${path}/${responder.page ?? 'file'}?${new URLSearchParams(plan)}`, sent ? { method: 'POST', body: sent } : {});
+                assert.deepEqual([got.status, got.text.startsWith('{') ? got.json.code : got.text, got.headers['x-out'] ?? '', context], [status, body, out.join(', '), context]);
+            }
         }));
     }
     await until('no upstream request is left', () => bench.open.size === 0);
