@@ -38,9 +38,12 @@ function hasKeptPort({ edited }: Untrusted, url: string): boolean {
 }
 
 // A URL keeps its port when it gets another name. That port alone proves nothing, since a constant URL may have it too.
-export function noteHostEdit(url: object, before: string, after: string, setsPort: boolean): void {
+// given ends with the port that the module has asked for, if any. A URL ignores an invalid one.
+export function noteHostEdit(url: object, before: string, after: string, given: string): void {
     const state = currentRequest();
-    if (state.isTopLevel || state.isEnded || partOf(before, "port") === "") return;
+    const port = partOf(before, "port");
+    if (state.isTopLevel || state.isEnded || port === "") return;
+    const setsPort = partOf(after, "port") !== port || given.endsWith(`:${port}`);
     const untrusted = untrustedOf(state);
     const isOfClient = hasKeptPort(untrusted, before) || untrusted.origins.some(({ href, unknown }) => (unknown & Unknown.Port) !== 0 && isSame("host", href, before));
     if (isOfClient && untrusted.edited?.get(url) !== "") (untrusted.edited ??= new Map()).set(url, setsPort ? "" : partOf(after, "host"));

@@ -89,7 +89,7 @@ export class URL {
         const text = textOf(value);
         const before = this.#href;
         this.#set(name, text);
-        noteHostEdit(this, before, this.#href, name === "port" || (name === "host" && /:\d/.test(text.slice(text.indexOf("]") + 1))));
+        noteHostEdit(this, before, this.#href, name === "hostname" ? "" : name === "port" ? `:${text}` : text);
     }
 
     #refill(): void {

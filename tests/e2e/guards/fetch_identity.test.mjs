@@ -243,6 +243,7 @@ test('a module that edits the URL keeps neither the name nor the port of such a 
         [`client.localhost:${port}`, 'hostname=127.0.0.1', /still has the port/],
         [`localhost:${port}`, 'host=127.0.0.1', /still has the port/],
         [`localhost:${port}`, 'hostname=a.localhost&hostname=127.0.0.1', /still has the port/],
+        [`localhost:${port}`, 'hostname=127.0.0.1&port=undefined', /still has the port/],
         // The module has chosen both parts, or the name is the listener's.
         [`client.localhost:${port}`, `host=127.0.0.1:${port}`, /^other$/],
         [`client.localhost:${port}`, `hostname=127.0.0.1&port=${port}`, /^other$/],
