@@ -37,6 +37,7 @@ export class RequestState implements AsyncContext {
     declare abortListeners: Map<() => void, { readonly aborted: boolean }> | undefined;
     declare lateCalls: number; // fetches, store calls and timers attempted after the end
     declare longNumbers?: LongNumbers; // rare, so the constructor leaves it out
+    declare looks?: Set<string>; // likewise: the limits that have admitted it with a cost of 0
 
     constructor(handle: number, isTracked: boolean) {
         this.request = this;

@@ -321,6 +321,7 @@ export interface Host {
 
     // These also work after the response.
     routeOrigin(handle: number): string;
+    lacksService(handle: number, name: string): boolean;
     saveContinuation(handle: number, position: number, strippedLength: number, layer: number, isDetached: boolean, service?: string, url?: string): void;
     checkTarget(handle: number, service: string | undefined, url: string | undefined): string | undefined; // why next() cannot go there
     chooseTarget(handle: number, service: string | undefined, url: string | undefined): void;
@@ -343,7 +344,7 @@ export interface Host {
     subscriberDrain(handle: number, number: number): void;
     subscriberConnect(handle: number, number: number, socketHandle: number, socketId: number): void;
     subscriberSet(handle: number, number: number, topic: string, subscribes: boolean): void;
-    rateTake(key: string, window: string, isClusterWide: boolean, cost: number): [wait: number, remaining: number]; // wait is in seconds; 0: success
+    rateTake(key: string, window: string, isClusterWide: boolean, cost: number, isOwed: boolean): [wait: number, remaining: number]; // wait is in seconds; 0: success
     quotaList(handle: number): string; // JSON
     quotaReserve(handle: number, name: string, amount: number): number; // see src/script/script_quotas.h
     quotaRetryAfter(handle: number): number;

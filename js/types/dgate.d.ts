@@ -1138,7 +1138,7 @@ declare module "dgate" {
         options?: {
             /** Which workers share the count. The default is "node". */
             scope?: "node" | "cluster";
-            /** How many requests this one counts as. The default is 1; 0 only looks. */
+            /** How many requests this one counts as. The default is 1. 0 only looks; if that succeeds, the request's later costs always count. */
             cost?: number;
         },
     ): Promise<{ success: boolean; retryAfter: number; remaining: number }>;

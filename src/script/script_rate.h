@@ -10,7 +10,8 @@ struct script_rate {
     struct str key;
     struct rate window;
     enum rate_scope scope;
-    uint32_t cost; /* at most the burst; 0: takes nothing, but asks for one token */
+    uint32_t cost; /* at most the burst, unless is_owed; 0: takes nothing, but asks for one token */
+    bool is_owed;  /* the cost is taken even if the bucket goes into debt */
 };
 
 struct script_rate_result {

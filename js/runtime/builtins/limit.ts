@@ -1,5 +1,6 @@
 // limit(): the rate limiter for modules (src/proxy/setup/module_rate.h).
 
+import { currentRequest } from "../current";
 import { typeOf } from "../errors";
 import { host } from "../host";
 
@@ -22,6 +23,10 @@ export async function limit(group: string, key: unknown, rate: unknown, options?
     if (typeof key !== "string") throw new TypeError(`limit() takes a string as its key, not ${typeOf(key)}`);
     if (typeof rate !== "string") throw new TypeError(`limit() takes a rate such as "100/1m", not ${typeOf(rate)}`);
     const { isClusterWide, cost } = readOptions(options);
-    const [wait, remaining] = host.rateTake(`${group}:${key}`, rate, isClusterWide, cost);
+    const request = currentRequest();
+    const idOf = (): string => JSON.stringify([group, key, rate, isClusterWide]);
+    // A look has admitted the request, so its cost counts even if other requests have taken the rest since.
+    const [wait, remaining] = host.rateTake(`${group}:${key}`, rate, isClusterWide, cost, request.looks?.has(idOf()) === true);
+    if (cost === 0 && wait === 0 && !request.isTopLevel) (request.looks ??= new Set()).add(idOf());
     return { success: wait === 0, retryAfter: Math.ceil(wait), remaining };
 }

@@ -10,7 +10,7 @@
 
 enum { WINDOW_SIZE = 256 };
 
-/* rateTake(key, window, isClusterWide, cost): [0 or the seconds to wait, the tokens left] */
+/* rateTake(key, window, isClusterWide, cost, isOwed): [0 or the seconds to wait, the tokens left] */
 static JSValueRef take(HOST_PARAMETERS)
 {
     const struct script_vm *vm = vm_entry_vm();
@@ -26,13 +26,15 @@ static JSValueRef take(HOST_PARAMETERS)
     if (rate_limits_parse_window(window, &rate.window, &e) != ERR_OK)
         return jsvalue_throw(ctx, exception, "limit(): rate \"%.*s\": %s", STR_ARG(window), e.msg);
     const double cost = host_number(ctx, argc, argv, 3);
-    if (!(cost >= 0 && cost <= rate_burst(&rate.window))) {
+    rate.is_owed = host_flag(ctx, argc, argv, 4);
+    if (!(cost >= 0 && (rate.is_owed || cost <= rate_burst(&rate.window)))) {
         return jsvalue_throw(
             ctx, exception,
-            "limit(): the cost %.0f exceeds %u, the most that the rate \"%.*s\" allows at once",
+            "limit(): the cost %.0f exceeds %u, the most that the rate \"%.*s\" allows at once; "
+            "to count it anyway, look first with a cost of 0",
             cost, (unsigned)rate_burst(&rate.window), STR_ARG(window));
     }
-    rate.cost = (uint32_t)cost;
+    rate.cost = cost < UINT32_MAX ? (uint32_t)cost : UINT32_MAX;
     char *key = jsvalue_copy(ctx, host_argument(ctx, argc, argv, 0), &rate.key.len);
     rate.key.p = key;
     struct script_rate_result result = {0};
@@ -40,7 +42,7 @@ static JSValueRef take(HOST_PARAMETERS)
     free(key);
     if (!is_counted)
         return jsvalue_throw(ctx, exception, "limit(): " SCRIPT_STATE_NOT_LOADED);
-    if (result.wait_ns == 0 && rate.cost > 0 && vm->entry->run != NULL)
+    if ((result.wait_ns == 0 || rate.is_owed) && rate.cost > 0 && vm->entry->run != NULL)
         vm->entry->run->has_effects = true;
     const JSValueRef pair[] = {JSValueMakeNumber(ctx, (double)result.wait_ns / (double)NS_PER_S),
                                JSValueMakeNumber(ctx, result.remaining)};

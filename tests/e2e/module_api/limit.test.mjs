@@ -24,8 +24,15 @@ test('a count belongs to a namespace, key and window, and a flood of keys evicts
     for (const namespace of ['a', 'b']) await serve(gateway, namespace);
     const results = (await Promise.all(Array.from({ length: 20 }, () => call(gateway, 'a', [['k', '3/3h']])))).flat();
     assert.deepEqual(results.filter((r) => r.success).map((r) => r.retryAfter), [0, 0, 0]);
-    const costs = await call(gateway, 'a', [0, 3, 3, 0, 2, 0].map((cost) => ['costly', '5/5h', { cost }]));
-    assert.deepEqual(costs.map((r) => [r.success, r.remaining, Math.round(r.retryAfter / 3600)]), [[true, 5, 0], [true, 2, 0], [false, 2, 1], [true, 2, 0], [true, 0, 0], [false, 0, 1]]);
+    const costs = await call(gateway, 'a', [3, 3, 0, 2, 0].map((cost) => ['costly', '5/5h', { cost }]));
+    const brief = (r) => [r.success, r.remaining, Math.round(r.retryAfter / 3600)];
+    assert.deepEqual(costs.map(brief), [[true, 2, 0], [false, 2, 1], [true, 2, 0], [true, 0, 0], [false, 0, 1]]);
+    // After a look, the costs of that request and key count even if they do not fit. The debt has a limit.
+    const owe = async (key, ...list) => (await call(gateway, 'a', list.map((cost) => [key, '5/5h', { cost }]))).map(brief);
+    assert.deepEqual(await owe('owed', 0, 3, 3, 1), [[true, 5, 0], [true, 2, 0], [false, 0, 2], [false, 0, 3]]);
+    assert.deepEqual(await owe('owed', 0, 1, 0), [[false, 0, 3], [false, 0, 3], [false, 0, 3]]);
+    assert.deepEqual(await owe('huge', 0, 1e15, 6), [[true, 5, 0], [false, 0, 5], [false, 0, 5]]);
+    assert.match((await call(gateway, 'a', [['looked', '5/5h', { cost: 0 }], ['other', '5/5h', { cost: 6 }]]))[1], /cost 6 exceeds 5/);
     assert.ok(results.every((r) => r.success || (r.retryAfter > 3000 && r.retryAfter <= 3600)));
     assert.equal(await passes(gateway, 'a', 'k', '3/180m'), false);
     for (const args of [['b', 'k', '3/3h'], ['a', 'K', '3/3h'], ['a', 'k', '1/1h'], ['b', 'k', '1/1h']]) assert.equal(await passes(gateway, ...args), true, String(args));
@@ -60,6 +67,8 @@ test('nodes share a count with the scope cluster', () => withServers(async (serv
     // The cost is larger than a node's block.
     assert.equal((await call(a, 'shop', [['costly', '100/100d', { scope: 'cluster', cost: 60 }]]))[0].remaining, 40);
     await until('b has that cost', async () => (await call(b, 'shop', [['costly', '100/100d', { scope: 'cluster', cost: 0 }]]))[0].remaining === 40, TIMEOUT_MS, 100);
+    await call(a, 'shop', [0, 70].map((cost) => ['costly', '100/100d', { scope: 'cluster', cost }]));
+    await until('b has the debt', async () => Math.round((await call(b, 'shop', [['costly', '100/100d', { scope: 'cluster', cost: 0 }]]))[0].retryAfter / 86400) === 31, TIMEOUT_MS, 100);
 }));
 
 test('in dgate test, counts follow the fake clock, and storage.clear() resets them', async (t) => {

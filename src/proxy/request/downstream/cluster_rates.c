@@ -153,6 +153,16 @@ uint64_t cluster_rates_take_many(struct cluster_rates *s, const struct cluster_r
     return 0;
 }
 
+void cluster_rates_report_debt(struct cluster_rates *s, const struct cluster_rates_bucket *b,
+                               uint64_t cost_ns, uint64_t most_ns)
+{
+    struct spent *entry = spent_of(s, b);
+    if (entry == NULL)
+        return;
+    entry->cost_ns = entry->cost_ns + cost_ns < most_ns ? entry->cost_ns + cost_ns : most_ns;
+    entry->most_ns = most_ns;
+}
+
 void cluster_rates_refund(struct cluster_rates *s, const struct cluster_rates_bucket *b)
 {
     struct node_rate *rates = table_of(s->in.node, b->is_of_module);

@@ -55,6 +55,10 @@ uint64_t cluster_rates_take(struct cluster_rates *s, const struct cluster_rates_
 uint64_t cluster_rates_take_many(struct cluster_rates *s, const struct cluster_rates_bucket *b,
                                  uint32_t cost, uint64_t now_ns);
 
+/* Reports a node_rate_charge() of the bucket to the other nodes. */
+void cluster_rates_report_debt(struct cluster_rates *s, const struct cluster_rates_bucket *b,
+                               uint64_t cost_ns, uint64_t most_ns);
+
 /* Returns a token that was taken. If it was already reported, the other nodes keep counting it. */
 void cluster_rates_refund(struct cluster_rates *s, const struct cluster_rates_bucket *b);
 
