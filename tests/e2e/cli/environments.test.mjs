@@ -1,6 +1,7 @@
 // Named environments, and secrets that a file declares without a value.
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
 import { dgate, startDev } from '../lib/dgate.mjs';
@@ -37,7 +38,30 @@ test('--env reads one file, which has the server too', (t) => withGateway({ work
     assert.doesNotMatch(await run(app, 'check --env production'), /from \.env/);
     for (const [line, status] of [['check', 1], ['apply -f dgate.yaml', 2], ['expand', 2], ['test', 2], ['status', 2]])
         assert.match(await run(app, `${line} --env none`, status, { B: 'b', DGATE_ADMIN_API: gateway.adminUrl }), /--env none: cannot read .*app\/\.env\.none/);
+    for (const [line, status] of [['check', 1], ['apply -f dgate.yaml', 2], ['status', 2]])
+        assert.match(await run(app, `${line} --env `, status, { B: 'b', DGATE_ADMIN_API: gateway.adminUrl }), /--env: the name is empty/);
 }));
+
+test('plan --from takes a git revision, with its modules and the local packages', async (t) => {
+    const guard = (status) => `export const status = ${status};`;
+    const dir = npmProject(t, {
+        '.gitignore': 'node_modules\n.env',
+        'app/.env': 'TEXT=local',
+        'app/dgate.yaml': site({ respond: '${TEXT}', guard: './guard.js' }),
+        'app/guard.js': 'import { HTTPException } from "hono/http-exception"; import { status } from "../lib.js"; export const requestModifier = () => new HTTPException(status).getResponse();',
+        'lib.js': guard(403),
+    });
+    const [app, TMPDIR] = [join(dir, 'app'), join(dir, '../tmp')];
+    const git = (...args) => execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@example.com', ...args], { cwd: dir, encoding: 'utf8' });
+    mkdirSync(TMPDIR);
+    for (const args of [['init', '-q'], ['commit', '-qm', 'empty', '--allow-empty'], ['add', '.'], ['commit', '-qm', 'base']]) git(...args);
+    await run(app, 'plan --from HEAD --fail-on change', 0, { TMPDIR });
+    writeFiles(dir, { 'lib.js': guard(401) });
+    assert.match(await run(dir, 'plan --from HEAD -f app/dgate.yaml --fail-on change', 1, { TMPDIR }), /403 -> 401/);
+    assert.match(await run(app, 'plan --from HEAD~', 2, { TMPDIR }), /the revision has no dgate\.yaml/);
+    assert.match(await run(app, 'plan --from origin/none', 2), /origin\/none is neither a file nor a git revision/);
+    assert.deepEqual([readdirSync(TMPDIR), git('status', '--short')], [[], ' M lib.js\n']);
+});
 
 test('a declared secret is valid offline, types env, and must exist for apply', (t) => withGateway({ workers: 1 }, async (gateway) => {
     const source = (name) => `import { middleware } from "dgate"; export default middleware((request, next, ctx) => new Response(ctx.env.${name}));`;

@@ -1,6 +1,10 @@
 /* "dgate plan": apply --dry-run under the name that Terraform gives it. */
+#include <string.h>
+#include <sys/stat.h>
+
 #include "config/file/env_file.h"
 #include "core/base/container.h"
+#include "programs/cli/apply/git_checkout.h"
 #include "programs/cli/apply/offline_config.h"
 #include "programs/cli/apply/plan_effects.h"
 #include "programs/cli/apply/plan_input.h"
@@ -13,8 +17,9 @@ enum { FROM = PLAN_INPUT_OPTION_COUNT, EFFECTS };
 
 static const struct usage_option OPTIONS[] = {
     PLAN_INPUT_OPTIONS,
-    {"--from", NULL, "FILE",
-     "compare with this configuration file as a reload would, without a server"},
+    {"--from", NULL, "FILE|REVISION",
+     "compare as a reload would, without a server: with this configuration file, or with the file "
+     "at a git revision such as origin/main"},
     PLAN_EFFECTS_OPTIONS,
 };
 
@@ -57,6 +62,13 @@ static enum exit_status compare_with_server(struct command_call *call, struct pl
     return status;
 }
 
+/* A branch may have the name of a folder. */
+static bool is_file(const char *path)
+{
+    struct stat st;
+    return strcmp(path, "-") == 0 || (stat(path, &st) == 0 && !S_ISDIR(st.st_mode));
+}
+
 static enum exit_status compare_files(struct command_call *call, struct plan_effects *effects)
 {
     const char *file = command_operand(call, 0, call->values[PLAN_INPUT_FILE]);
@@ -73,10 +85,16 @@ static enum exit_status compare_files(struct command_call *call, struct plan_eff
         environment_set(call->values[PLAN_INPUT_WRANGLER]);
     env_file_enable();
     environment_select(file);
-    const bool is_loaded = offline_config_load_both(call->values[FROM], file, effects->input);
-    if (!environment_check() || !is_loaded)
-        return EXIT_STATUS_USAGE;
-    return plan_effects_of_reload(effects, call->globals);
+    const char *from = call->values[FROM];
+    struct git_checkout old = {0};
+    const bool is_loaded =
+        (is_file(from) || git_checkout_init(&old, from, file)) &&
+        offline_config_load_both(old.file != NULL ? old.file : from, file, effects->input);
+    const enum exit_status status = environment_check() && is_loaded
+                                        ? plan_effects_of_reload(effects, call->globals)
+                                        : EXIT_STATUS_USAGE;
+    git_checkout_finish(&old);
+    return status;
 }
 
 static enum exit_status read_option(struct command_call *call, int option)

@@ -13,6 +13,7 @@
 
 static struct {
     const char *name;
+    bool is_empty; /* the option has no name */
     bool is_selected;
     bool is_wranglers;
     char *path;        /* NULL: no file is read */
@@ -22,7 +23,8 @@ static struct {
 
 void environment_set(const char *name)
 {
-    chosen.name = name != NULL && *name != '\0' ? name : NULL;
+    chosen.is_empty = name != NULL && *name == '\0';
+    chosen.name = chosen.is_empty ? NULL : name;
 }
 
 const char *environment_name(void)
@@ -47,10 +49,11 @@ static char *path_beside(const char *path)
 
 void environment_select(const char *path)
 {
-    if (chosen.name == NULL || chosen.is_selected)
+    if ((chosen.name == NULL && !chosen.is_empty) || chosen.is_selected)
         return;
     chosen.is_selected = true;
-    if (wrangler_file_matches(str_of(path)))
+    chosen.is_wranglers |= wrangler_file_matches(str_of(path));
+    if (chosen.is_empty || wrangler_file_matches(str_of(path)))
         return;
     chosen.path = path_beside(path != NULL ? path : "");
     if (strchr(chosen.name, '/') != NULL)
@@ -68,6 +71,11 @@ void environment_note_wrangler(void)
 
 bool environment_check(void)
 {
+    if (chosen.is_empty && chosen.is_selected &&
+        !chosen.is_wranglers) { /* as from --env "$UNSET" */
+        diag_error("--env: the name is empty; give one, such as production, or omit the option");
+        return false;
+    }
     if (chosen.path == NULL || chosen.variables != NULL ||
         (chosen.is_wranglers && access(chosen.path, F_OK) != 0))
         return true;

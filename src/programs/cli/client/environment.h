@@ -12,7 +12,7 @@
             "environment (default: $CLOUDFLARE_ENV)"                                               \
     }
 
-/* Borrows name. An empty one is none. */
+/* Borrows name. An empty one is the top level of a wrangler file, and otherwise an error. */
 void environment_set(const char *name);
 
 /* Returns the name, or NULL. */
