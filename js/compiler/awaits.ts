@@ -6,6 +6,7 @@ import ts from "typescript";
 
 import { ASYNC_HOOKS } from "../shared/async_hooks";
 import type { Edits } from "./edits";
+import { mayNameService, serviceTailCalls } from "./tail_calls";
 
 interface Insertion {
     at: number;
@@ -16,6 +17,7 @@ interface Insertion {
 interface Scope {
     isAsync: boolean;
     isGenerator: boolean;
+    parameters: readonly ts.ParameterDeclaration[];
     suspensions: number; // seen so far
 }
 
@@ -42,11 +44,13 @@ function mayBeThenable(value: ts.Expression): boolean {
 class Instrumentation {
     readonly #insertions: Insertion[] = []; // those at one position are in the order of the output
     readonly #prefix: string;
+    readonly #tailCalls: Set<ts.Node> | undefined; // that must not stay such; undefined: the file has none
 
     constructor(private readonly file: ts.SourceFile) {
         let prefix = "$a";
         for (let i = 0; new RegExp(`\\${prefix}[bcrsy]\\b`).test(file.text); i++) prefix = `$a${i}`;
         this.#prefix = prefix;
+        this.#tailCalls = mayNameService(file.text) ? new Set() : undefined;
     }
 
     get #save(): string {
@@ -81,6 +85,18 @@ class Instrumentation {
         if (scope.isGenerator) this.#insert(this.#start(value), "[");
         this.#resolution(value, scope);
         if (scope.isGenerator) this.#insert(value.end, "][0]");
+    }
+
+    #noteResult(value: ts.Expression, scope: Scope): void {
+        if (this.#tailCalls !== undefined) for (const call of serviceTailCalls(value, scope.parameters)) this.#tailCalls.add(call);
+    }
+
+    #synchronous(node: ts.Node, scope: Scope): void {
+        const isKept = this.#tailCalls?.has(node) === true;
+        if (ts.isReturnStatement(node) && node.expression !== undefined) this.#noteResult(node.expression, scope);
+        if (isKept) this.#insert(this.#start(node), "[");
+        this.#children(node, scope);
+        if (isKept) this.#insert(node.end, "][0]");
     }
 
     #suspension(node: ts.AwaitExpression | ts.YieldExpression, scope: Scope): void {
@@ -120,10 +136,11 @@ class Instrumentation {
     #function(node: ts.FunctionLikeDeclaration, outer: Scope): void {
         const { name, body } = node;
         const isAsync = node.modifiers?.some((m) => m.kind === SyntaxKind.AsyncKeyword) === true;
-        const scope = { isAsync, isGenerator: node.asteriskToken !== undefined, suspensions: 0 };
+        const scope = { isAsync, isGenerator: node.asteriskToken !== undefined, parameters: node.parameters, suspensions: 0 };
         if (name !== undefined) this.#visit(name, outer);
         for (const parameter of node.parameters) this.#visit(parameter, scope);
         if (body === undefined) return;
+        if (!isAsync && !ts.isBlock(body)) this.#noteResult(body, scope);
         if (!isAsync) return this.#visit(body, scope);
         if (ts.isBlock(body)) {
             const entry = this.#insert(this.#start(body) + 1, "");
@@ -145,7 +162,7 @@ class Instrumentation {
     #visit(node: ts.Node, scope: Scope): void {
         const loop = forAwaitOf(node);
         if (ts.isFunctionLike(node)) this.#function(node as ts.FunctionLikeDeclaration, scope);
-        else if (!scope.isAsync) this.#children(node, scope);
+        else if (!scope.isAsync) this.#synchronous(node, scope);
         else if (ts.isAwaitExpression(node) || ts.isYieldExpression(node)) this.#suspension(node, scope);
         else if (loop !== undefined) this.#forAwait(node, loop, scope);
         else if (ts.isTryStatement(node)) this.#try(node, scope);
@@ -156,7 +173,7 @@ class Instrumentation {
 
     run(edits: Edits): string {
         const p = this.#prefix;
-        const top = { isAsync: true, isGenerator: false, suspensions: 0 };
+        const top = { isAsync: true, isGenerator: false, parameters: [], suspensions: 0 };
         this.#children(this.file, top);
         const insertions = this.#insertions.filter((i) => i.text !== "");
         if (insertions.length === 0) return "";
@@ -165,12 +182,12 @@ class Instrumentation {
     }
 }
 
-export function mayBeAsync(js: string): boolean {
-    return /\b(?:async|await)\b/.test(js);
+export function mayNeedInstrumentation(js: string): boolean {
+    return /\b(?:async|await)\b/.test(js) || mayNameService(js);
 }
 
 // Adds the instrumentation of a JavaScript file to edits, which must still be empty.
 // Returns the declarations that have to precede the code.
 export function instrumentAwaits(file: ts.SourceFile, edits: Edits): string {
-    return mayBeAsync(file.text) ? new Instrumentation(file).run(edits) : "";
+    return mayNeedInstrumentation(file.text) ? new Instrumentation(file).run(edits) : "";
 }

@@ -2,7 +2,7 @@
 
 import ts from "typescript";
 
-import { instrumentAwaits, mayBeAsync } from "./awaits";
+import { instrumentAwaits, mayNeedInstrumentation } from "./awaits";
 import { mayImportDynamically, rewriteDynamicImports } from "./dynamic_imports";
 import { Edits } from "./edits";
 import type { Emitted } from "./modules";
@@ -71,7 +71,7 @@ function requiredNames(js: string): Set<string> {
 
 // After the emitter, which makes "await" of "await using".
 function instrumented(js: string, map: string, waits: boolean): { js: string; map: string } {
-    if (!mayBeAsync(js) && !mayImportDynamically(js)) return { js, map };
+    if (!mayNeedInstrumentation(js) && !mayImportDynamically(js)) return { js, map };
     // Outside of ES modules the parser takes a top-level "await (x)" for a call.
     const marker = waits ? "\nexport {};" : "";
     const options = { languageVersion: ts.ScriptTarget.ESNext, jsDocParsingMode: ts.JSDocParsingMode.ParseNone };

@@ -27,6 +27,7 @@ export function fetchRoute(handle: number, input: unknown, init: unknown): Promi
 export function fetchService(handle: number, name: unknown, input: unknown, init: unknown): Promise<Response> {
     if (typeof name !== "string" || name === "") return Promise.reject(new TypeError("ctx.fetchService() takes the name of a service, and then a path or a Request"));
     return fetchInside("ctx.fetchService()", handle, input, init, (headers) => {
+        if (host.lacksService(handle, name)) throw new TypeError(`ctx.fetchService() cannot use the service "${name}": it does not exist or is not shared`);
         setOptions(headers, {});
         headers.set("DGate-Service", encodeURIComponent(name));
     });

@@ -332,6 +332,8 @@ struct script_routes {
     bool is_closed;             /* the proxy has stopped: open no more exchanges */
     /* Appends the JSON of ctx.describeRoute(). Returns false if out is full. */
     bool (*describe)(struct script_routes *routes, struct str name, struct buf *out);
+    /* Returns true if ctx.fetchService() can call that service. */
+    bool (*has_service)(struct script_routes *routes, const char *name);
     /* Saves the state of the request, which is stream_user, for continuations. */
     void (*save)(struct script_routes *routes, void *request, const struct script_continuation *c,
                  const struct script_target *target);
@@ -375,6 +377,9 @@ struct script_stream_ops {
     bool (*check_target)(void *user, const struct script_target *target, struct err *e);
     /* Sets the target of the running layer's first next(). Returns false if that is not possible. */
     bool (*choose_target)(void *user, const struct script_target *target);
+    /* Returns the service that a request without one gets if it is passed on, or NULL. It is valid
+     * until the next change to the catalog. May be NULL. */
+    const struct model_service *(*fallback_service)(void *user);
     /* Appends ctx.service().endpoints as JSON. Returns false if out is full. May be NULL. */
     bool (*list_endpoints)(void *user, struct buf *out);
     /* ctx.setCaller(); identity is JSON. Returns NULL, or why that is not possible. */

@@ -315,6 +315,13 @@ static JSValueRef params(HOST_PARAMETERS)
     return list != NULL ? list : JSValueMakeUndefined(ctx);
 }
 
+static const struct model_service *service_of(const struct script_exchange *x)
+{
+    return x->service == NULL && x->stream_ops != NULL && x->stream_ops->fallback_service != NULL
+               ? x->stream_ops->fallback_service(x->stream_user)
+               : x->service;
+}
+
 /* resource(handle, what): JSON */
 static JSValueRef resource(HOST_PARAMETERS)
 {
@@ -329,7 +336,7 @@ static JSValueRef resource(HOST_PARAMETERS)
         fits = resource_json_route(&b, r->x->route);
         break;
     case HOST_MESSAGE_SERVICE:
-        fits = resource_json_service(&b, r->x->service, r->x->route->ns);
+        fits = resource_json_service(&b, service_of(r->x), r->x->route->ns);
         break;
     case HOST_MESSAGE_ENDPOINTS:
         fits = r->x->stream_ops != NULL && r->x->stream_ops->list_endpoints != NULL

@@ -154,6 +154,21 @@ static JSValueRef describe_route(HOST_PARAMETERS)
     return result;
 }
 
+/* lacksService(handle, name): true if ctx.fetchService() cannot call it */
+static JSValueRef lacks_service(HOST_PARAMETERS)
+{
+    struct script_run *r = host_run_or_detached(ctx, argc, argv, exception);
+    struct script_routes *routes = r != NULL ? script_run_routes(r) : NULL;
+    if (routes == NULL || routes->is_closed)
+        return JSValueMakeBoolean(ctx, false); /* the call fails for that reason */
+    size_t len = 0;
+    char *name = jsvalue_copy(ctx, host_argument(ctx, argc, argv, 1), &len);
+    const bool has = name != NULL && !str_has_control((struct str){name, len}) &&
+                     routes->has_service(routes, name);
+    free(name);
+    return JSValueMakeBoolean(ctx, !has);
+}
+
 /* caller(handle): JSON, or "" for an anonymous request */
 static JSValueRef caller(HOST_PARAMETERS)
 {
@@ -196,6 +211,7 @@ static JSValueRef has_identity(HOST_PARAMETERS)
 const struct host_function host_route_functions[] = {{"routeOrigin", route_origin},
                                                      {"markPartial", mark_partial},
                                                      {"describeRoute", describe_route},
+                                                     {"lacksService", lacks_service},
                                                      {"saveContinuation", save_continuation},
                                                      {"caller", caller},
                                                      {"setCaller", set_caller},

@@ -109,6 +109,18 @@ test('an invalid target throws, and leaves the request usable', async () => {
     [/service of next\(\) must be a string/, /"none": it does not exist/, /cannot use the url "ftp/, /is \{ service \} or \{ url \}/, /is \{ service \}/, /^kept$/].forEach((expected, i) => assert.match(json[i], expected));
 });
 
+test('the error for an unknown service has its line, also in a tail call', async () => {
+    for (const [prefix, moduleType] of [['', 'javascript'], ['enum Lowered { A }', 'typescript']]) {
+        for (const body of ['next(request, { service: "none" })', '{ return request.method === "PUT" ? next(request) : (0, ctx.fetchService("none", "/")) }']) {
+            const name = `tail${moduleType}${body.length}`;
+            await bench.gateway.module(name, `import { middleware } from "dgate"; ${prefix}\nexport default middleware((request, next, ctx) =>\n${body});`, { moduleType });
+            const path = await bench.route([], { modules: [name] });
+            assert.equal((await get(`${path}/`)).status, 500);
+            await bench.gateway.logged(new RegExp(`${name}:3:\\d+: TypeError: .* cannot use the service`));
+        }
+    }
+});
+
 test("a chosen target and fetchService() get none of the site's secrets", async (t) => {
     const own = { upstream: bench.upstreamUrl, headers: { request: { 'X-Key': '{secret.key}' } } };
     const dir = npmProject(t, {
@@ -145,7 +157,8 @@ test('fetchService() sends only what the module gives, and passes no limit again
         const { json: { method, url, body, headers }, headers: { 'x-request-id': id } } = await send('other');
         assert.deepEqual([method, url, body, headers['x-own'], headers['x-dgate-namespace'], headers['x-request-id']], ['POST', '/other/a?b=1', 'data', '1', 'default', id]);
         assert.deepEqual(Object.keys(headers).filter((name) => /cookie|authorization|api-key|caller|^dgate/.test(name)), []);
-        assert.equal((await send('none')).json.code, 'service_not_found');
+        assert.equal((await send('none')).json.code, 'module_failed');
+        await until('the failure', async () => (await failures(`route=${path.slice(1)}`)).some((f) => /:\d+:\d+: TypeError: ctx\.fetchService\(\) cannot use the service "none"/.test(f.reason)));
         assert.equal((await send('dead')).status, 502);
         assert.ok((await failures(`route=${path.slice(1)}&caller=ada`)).some((f) => f.upstream === 'http://127.0.0.1:1' && f.path === '/a'));
     }
@@ -157,8 +170,8 @@ test('next() and fetchService() reach only shared services of another namespace'
     await bench.gateway.put('domain', { name: 'any', patterns: ['127.0.0.1'] });
     for (const [name, sharedWith] of [['open', ['default']], ['closed', []]]) await bench.gateway.put('service', { name, namespace: 'team', urls: [bench.upstreamUrl], sharedWith });
     const path = await bench.route(middleware(`const service = "team/" + request.url.split("/").pop();
-        return Response.json([(await ctx.fetchService(service, "/")).ok, await next(request, { service }).then((r) => r.ok, () => "threw")]);`));
-    assert.deepEqual([(await get(`${path}/open`)).json, (await get(`${path}/closed`)).json], [[true, true], [false, 'threw']]);
+        return Response.json([await ctx.fetchService(service, "/").then((r) => r.ok, () => "threw"), await next(request, { service }).then((r) => r.ok, () => "threw")]);`));
+    assert.deepEqual([(await get(`${path}/open`)).json, (await get(`${path}/closed`)).json], [[true, true], ['threw', 'threw']]);
 });
 
 test('fetchService() drops forged identity headers, and works after the response', async () => {

@@ -11,6 +11,7 @@
 #include "http/tls/tls_client_ca.h"
 #include "http/tls/tls_identity.h"
 #include "proxy/catalog/catalog.h"
+#include "proxy/catalog/catalog_backends.h"
 #include "proxy/catalog/catalog_listeners.h"
 #include "proxy/catalog/catalog_route.h"
 #include "proxy/policy_api/policy_caller.h"
@@ -354,6 +355,12 @@ static bool describe(struct script_routes *routes, struct str name, struct buf *
                          : buf_add(out, STR("null"));
 }
 
+static bool has_service(struct script_routes *routes, const char *name)
+{
+    const struct parent *p = container_of(routes, struct parent, routes);
+    return catalog_backends_resolve(p->proxy->catalog, p->route->model->ns, name).service != NULL;
+}
+
 /* Takes saved, which may be NULL. Returns NULL at the arena's limit. */
 static struct rest *add_rest(struct parent *p, struct module_continuation *saved, uint32_t position)
 {
@@ -420,6 +427,7 @@ static struct parent *create_parent(const struct proxy_request *r)
     p->client.impl = &impl;
     p->routes.client = &p->client;
     p->routes.describe = describe;
+    p->routes.has_service = has_service;
     p->routes.save = save_rest;
     p->routes.find = find_rest;
     p->routes.is_own_error = is_own_error;

@@ -1,5 +1,7 @@
 #include "proxy/request/modules/next/module_target.h"
 
+#include <string.h>
+
 #include "core/codec/json/json_access.h"
 #include "proxy/catalog/catalog_route.h"
 #include "proxy/catalog/catalog_service.h"
@@ -98,19 +100,26 @@ enum err_code module_target_use_url(struct proxy_request *r, struct str url, str
     return ERR_OK;
 }
 
+const struct model_service *module_target_fallback_service(void *request)
+{
+    const struct catalog_service *s = proxy_fallback_service(request);
+    return s != NULL ? s->model : NULL;
+}
+
 /* Backup and draining endpoints have a higher rank than the first. */
 bool module_target_list_endpoints(void *request, struct buf *out)
 {
     const struct proxy_request *r = request;
-    struct catalog_service *s = r->service;
+    struct catalog_service *s = r->service != NULL ? r->service : proxy_fallback_service(r);
     if (s == NULL || s->is_pending)
         return buf_add(out, STR("[]"));
     json_auto_t *list = json_array();
+    const bool is_foreign = strcmp(s->model->ns, r->route->model->ns) != 0;
     struct proxy_health health;
     proxy_health_read(r->proxy, s, &health);
     for (size_t i = 0; i < s->url_count && (s->ranks == NULL || s->ranks[i] == s->ranks[0]); i++) {
         const struct upstream_url *url = &s->urls[i];
-        const struct str text = proxy_backend_is_foreign(r) ? upstream_url_shown(url) : url->text;
+        const struct str text = is_foreign ? upstream_url_shown(url) : url->text;
         json_push(list, json_pack("{s:o, s:b}", "url", json_text_string(text), "healthy",
                                   (int)balance_set_has(&health.usable, i)));
     }

@@ -12,9 +12,10 @@ struct module_target {
     bool is_set;
 };
 
-/* script_stream_ops.check_target, choose_target and list_endpoints */
+/* script_stream_ops.check_target, choose_target, fallback_service and list_endpoints */
 bool module_target_check(void *request, const struct script_target *target, struct err *e);
 bool module_target_choose(void *request, const struct script_target *target);
+const struct model_service *module_target_fallback_service(void *request);
 bool module_target_list_endpoints(void *request, struct buf *out);
 
 /* Copies the target of a continuation of r into a. Returns false at the arena's limit. */

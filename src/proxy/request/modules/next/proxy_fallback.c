@@ -82,6 +82,16 @@ bool proxy_fallback_enter(struct proxy_request *r, enum proxy_action *action)
     return route != NULL;
 }
 
+struct catalog_service *proxy_fallback_service(const struct proxy_request *r)
+{
+    const struct catalog_route *route = r->fallback != NULL ? r->fallback->route : find_route(r);
+    if (route == NULL || route->model->service[0] == '\0' || r->program == NULL ||
+        (route_modules_functions(r->program) & (1U << SCRIPT_REQUEST_HANDLER)) != 0)
+        return NULL;
+    return catalog_backends_resolve(r->proxy->catalog, route->model->ns, route->model->service)
+        .service;
+}
+
 void proxy_fallback_leave(struct proxy_request *r)
 {
     if (r->target == NULL)

@@ -9,6 +9,10 @@
 bool proxy_fallback_enter(struct proxy_request *r, enum proxy_action *action)
     __attribute__((warn_unused_result));
 
+/* Returns the service that proxy_fallback_enter() would use. It is NULL if a module responds in
+ * its place, and for weighted backends, of which none is chosen yet. */
+struct catalog_service *proxy_fallback_service(const struct proxy_request *r);
+
 /* Takes the target's settings and secrets from the request, if it has them. */
 void proxy_fallback_leave(struct proxy_request *r);
 

@@ -197,6 +197,7 @@ const struct script_stream_ops module_stream_flow = {
     .choose_service = module_service_choose,
     .check_target = module_target_check,
     .choose_target = module_target_choose,
+    .fallback_service = module_target_fallback_service,
     .list_endpoints = module_target_list_endpoints,
     .set_caller = module_caller_set,
     .pin_endpoint = module_service_pin_endpoint,
