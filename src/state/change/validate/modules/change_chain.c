@@ -6,11 +6,13 @@
 #include <string.h>
 
 #include "config/model/modules/guard_modules.h"
+#include "config/model/modules/module_file.h"
 #include "config/model/modules/module_import.h"
 #include "config/model/routes/backends.h"
 #include "config/model/routes/fallback_route.h"
 #include "config/routing/guard_claim.h"
 #include "core/base/mem.h"
+#include "core/codec/json/json_access.h"
 
 enum { NAMED = 8 }; /* modules listed in a message */
 
@@ -320,26 +322,35 @@ static void check_functions(const struct chain *c, size_t index)
     }
 }
 
+/* Checks the imports, and sets c->reaches, which the caller frees. */
+static void follow_imports(struct chain *c)
+{
+    const size_t n = c->route->modules.n;
+    c->reaches = mem_calloc(n * n, sizeof(bool));
+    for (size_t i = 0; i < n; i++)
+        check_imports(c, i);
+    close_transitively(c);
+}
+
+static void check_library_guards(const struct chain *c, size_t index)
+{
+    const struct change_module *m = facts_of(c, index);
+    for (size_t k = 0; m != NULL && k < m->guards.n; k++)
+        check_library(c, index, m->guards.v[k]);
+}
+
 static void check(struct chain c)
 {
     const size_t n = c.route->modules.n;
     if (n == 0)
         return;
-    c.reaches = mem_calloc(n * n, sizeof(bool));
-    for (size_t i = 0; i < n; i++)
-        check_imports(&c, i);
-    close_transitively(&c);
+    follow_imports(&c);
     check_conflicts(&c);
     for (size_t i = 0; i < n; i++) {
-        const struct change_module *m = facts_of(&c, i);
-        if (m == NULL)
-            continue;
-        if (!is_library(&c, i)) {
+        if (is_library(&c, i))
+            check_library_guards(&c, i);
+        else if (facts_of(&c, i) != NULL)
             check_functions(&c, i);
-            continue;
-        }
-        for (size_t k = 0; k < m->guards.n; k++)
-            check_library(&c, i, m->guards.v[k]);
     }
     free(c.reaches);
 }
@@ -370,22 +381,49 @@ static void keep_skipped_guard(void *user, size_t index, size_t other,
         (void)err_set(found, ERR_CONFLICT, "%s", text);
 }
 
+/* Returns true if a module imports one that may hold a guard. Few routes have such a pair. */
+static bool imports_guard(const struct model_route *route,
+                          const struct model_module *const *modules)
+{
+    const struct model_strings *names = &route->modules;
+    for (size_t i = 0; i < names->n; i++) {
+        const json_t *compiled = modules[i] != NULL ? modules[i]->compiled : NULL;
+        json_each (import, json_object_get(compiled, "imports")) {
+            size_t at = 0;
+            if (json_is_string(import) &&
+                module_import_find(names->v[i], json_string_value(import), names, &at) &&
+                at < names->n && modules[at] != NULL &&
+                json_array_size(json_object_get(modules[at]->compiled, "guardExports")) > 0)
+                return true;
+        }
+    }
+    return false;
+}
+
 bool change_chain_skips_guard(const struct model_route *route,
                               const struct model_module *const *modules, struct err *e)
 {
     const size_t n = route->modules.n;
     struct err found = {0};
-    if (n < 2 || guard_claim_is_provided(route))
+    if (n < 2 || !imports_guard(route, modules) || guard_claim_is_provided(route))
         return false;
     struct change_module *owned = mem_calloc(n, sizeof(owned[0]));
     const struct change_module **facts = mem_calloc(n, sizeof(facts[0]));
     for (size_t i = 0; i < n; i++) {
         if (modules[i] != NULL) {
             validation_cache_read_module(modules[i]->compiled, &owned[i]);
+            if (module_file_is_label(module_file_of(modules[i])))
+                owned[i].file = mem_strdup(module_file_label(modules[i]));
             facts[i] = &owned[i];
         }
     }
-    change_chain_check(route, facts, keep_skipped_guard, &found);
+    struct chain c = {.route = route, .facts = facts, .report = keep_skipped_guard, .user = &found};
+    follow_imports(&c);
+    for (size_t i = 0; i < n; i++) {
+        if (is_library(&c, i))
+            check_library_guards(&c, i);
+    }
+    free(c.reaches);
     for (size_t i = 0; i < n; i++)
         validation_cache_finish_module(&owned[i]);
     free(owned);
@@ -399,14 +437,9 @@ bool change_chain_is_library(const struct model_route *route,
                              const struct change_module *const *facts, const char *name)
 {
     const size_t n = route->modules.n;
-    const struct chain c = {.route = route,
-                            .facts = facts,
-                            .report = ignore,
-                            .reaches = mem_calloc(n * n, sizeof(bool))};
+    struct chain c = {.route = route, .facts = facts, .report = ignore};
     bool found = false;
-    for (size_t i = 0; i < n; i++)
-        check_imports(&c, i);
-    close_transitively(&c);
+    follow_imports(&c);
     for (size_t i = 0; i < n; i++)
         found = found || (strcmp(route->modules.v[i], name) == 0 && is_library(&c, i));
     free(c.reaches);

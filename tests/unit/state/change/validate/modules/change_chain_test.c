@@ -147,11 +147,49 @@ static void uncalled_functions_are_reported(void **state)
     }
 }
 
+static void a_worker_finds_a_skipped_guard_by_its_file(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *imports; /* members of the compiled form of "app" */
+        bool skips;
+    } cases[] = {
+        {"\"imports\":[\"./check\"],\"importedNames\":[[\"USER\"]]", true},
+        {"\"imports\":[\"./check\"],\"importedNames\":[[\"requestModifier\"]]", false},
+        {"\"imports\":[\"dgate\",\"./other\"],\"importedNames\":[[],[]]", false},
+    };
+    char ns[] = "default";
+    char app_name[] = "app";
+    char check_name[] = "check";
+    char tag[] = "site-file:src/check.ts";
+    char *names[] = {check_name, app_name};
+    char *tags[] = {tag};
+    const struct model_route route = {.name = app_name, .ns = ns, .modules = {.v = names, .n = 2}};
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        char text[256];
+        struct err e = {0};
+        (void)snprintf(text, sizeof(text), "{%s}", cases[i].imports);
+        const struct model_module app = {.name = app_name, .compiled = json_loads(text, 0, NULL)};
+        const struct model_module check = {.name = check_name,
+                                           .tags = {.v = tags, .n = 1},
+                                           .compiled = json_pack("{s:[s], s:[s,s]}", "guardExports",
+                                                                 "requestModifier", "exportedNames",
+                                                                 "requestModifier", "USER")};
+        const struct model_module *modules[] = {&check, &app};
+        assert_int_equal(change_chain_skips_guard(&route, modules, &e), cases[i].skips);
+        assert_int_equal(strstr(e.msg, "\"src/check.ts\" is a library because \"app\"") != NULL,
+                         cases[i].skips);
+        json_decref(app.compiled);
+        json_decref(check.compiled);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(modules_that_are_called_conflict),
         cmocka_unit_test(uncalled_functions_are_reported),
+        cmocka_unit_test(a_worker_finds_a_skipped_guard_by_its_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
