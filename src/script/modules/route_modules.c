@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "config/model/modules/guard_modules.h"
+#include "config/model/modules/module_file.h"
 #include "config/model/modules/module_middleware.h"
 #include "config/model/modules/module_options.h"
 #include "config/model/modules/module_source.h"
@@ -370,17 +371,18 @@ static enum err_code check_compiled(const struct script_vm *vm, const struct mod
 {
     for (size_t i = 0; i < count; i++) {
         const struct model_module *m = modules[i];
+        const char *label = module_file_label(m);
         if (!json_is_string(json_object_get(m->compiled, "js")))
-            return err_set(e, ERR_INVALID, "%s: the module has no compiled form", m->name);
+            return err_set(e, ERR_INVALID, "%s: the module has no compiled form", label);
         if (module_wasm_files(m->compiled) != NULL &&
             !module_wasm_is_allowed(vm->host.wasm_namespaces, str_of(route->ns)))
-            return err_set(e, ERR_INVALID, "%s: " MODULE_WASM_NOT_ALLOWED, m->name,
+            return err_set(e, ERR_INVALID, "%s: " MODULE_WASM_NOT_ALLOWED, label,
                            STR_ARG(str_of(route->ns)));
         /* A later release may give a built-in module an option that is a guard. */
         const char *unknown =
             options_schema_find_unknown(options_schema_of(m->compiled), options_of(route, m));
         if (unknown != NULL)
-            return err_set(e, ERR_INVALID, "%s: the module has no option %s", m->name, unknown);
+            return err_set(e, ERR_INVALID, "%s: the module has no option %s", label, unknown);
     }
     return ERR_OK;
 }

@@ -21,7 +21,7 @@ static uint64_t clamp_limit(const struct model_module *m, const char *what, int6
         return (uint64_t)requested;
     log_warn("script",
              "module %s/%s: limits.%s is reduced from %lld to the server's maximum of %llu",
-             m->ns != NULL ? m->ns : "", m->name, what, (long long)requested,
+             m->ns != NULL ? m->ns : "", module_file_label(m), what, (long long)requested,
              (unsigned long long)ceiling);
     return ceiling;
 }

@@ -1,6 +1,7 @@
 #include "programs/server/commands/silent_guards.h"
 
 #include "config/model/modules/guard_modules.h"
+#include "config/model/modules/module_file.h"
 #include "core/base/log.h"
 #include "core/codec/base64.h"
 #include "core/codec/json/json_access.h"
@@ -38,7 +39,7 @@ static void on_compiled(void *user, json_t *compiled, struct model_problems *pro
     const char *text = json_get_string(compiled, "withoutResult");
     (void)problems;
     if (text != NULL || error != NULL) {
-        log_error("change", "module %s/%s %s%s", c->module->ns, c->module->name,
+        log_error("change", "module %s/%s %s%s", c->module->ns, module_file_label(c->module),
                   text != NULL ? "" : "cannot be checked: ", text != NULL ? text : error->msg);
         c->ok = false;
     }

@@ -1,5 +1,6 @@
 #include "programs/server/commands/undefined_handlers.h"
 
+#include "config/model/modules/module_file.h"
 #include "core/base/log.h"
 #include "core/codec/json/json_access.h"
 #include "core/io/loop.h"
@@ -21,7 +22,7 @@ static void on_loaded(void *user, const json_t *problems, const struct err *erro
     const struct str text = json_text_member(json_array_get(problems, 0), "unusable");
     if (error == NULL && str_ends(text, STR(" is exported but has no value"))) {
         log_error("change", "after the upgrade, module %s/%s %.*s; export a function or null",
-                  c->module->ns, c->module->name, STR_ARG(text));
+                  c->module->ns, module_file_label(c->module), STR_ARG(text));
         c->ok = false;
     }
     loop_stop(c->loop);

@@ -103,7 +103,8 @@ static void script_trip_breaker(void *user, const struct script_call_site *culpr
         log_warn("worker",
                  "the modules of route %s are disabled for the client of request %.*s: %u of its "
                  "calls exceeded a limit in module %.*s",
-                 route, STR_ARG(culprit->request), (unsigned)stops, STR_ARG(culprit->module));
+                 route, STR_ARG(culprit->request), (unsigned)stops,
+                 STR_ARG(culprit->label.len > 0 ? culprit->label : culprit->module));
     }
 }
 

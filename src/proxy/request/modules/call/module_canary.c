@@ -43,7 +43,8 @@ static void roll_back(struct proxy_request *r, uint64_t key, struct str module,
     log_warn("proxy",
              "canary module %s/%.*s is rolled back on route %s, which now uses only %.*s: %s; "
              "update the canary to try again",
-             route->ns, STR_ARG(module), route->name, STR_ARG(version_of), why);
+             route->ns, STR_ARG(module), route->name,
+             STR_ARG(catalog_route_module_label(r->route, version_of)), why);
 }
 
 /* Any number of requests may wait for a program to start. */

@@ -61,7 +61,7 @@ static void check_list(struct check *c)
         (void)snprintf(text, sizeof(text),
                        "module \"%s\" exports fetchUpstream, so it cannot be in the modules of "
                        "namespace %s: list it on routes",
-                       c->ns->modules.v[i], c->ns->name);
+                       validation_cache_label(m, c->ns->modules.v[i]), c->ns->name);
         report(c, &c->result->problems, "", text);
     }
     change_chain_check(c->all.route, c->all.facts, report_in_namespace, c);
@@ -119,7 +119,7 @@ static void check_shared(struct check *c, const struct model_route *r)
                        "route %s/%s and its namespace both list module \"%s\", but only one of "
                        "them imports it, "
                        "so its handlers would not run: move the shared code to another module",
-                       r->ns, r->name, name);
+                       r->ns, r->name, validation_cache_label(c->all.facts[i], name));
         report(c, &c->result->problems, "modules", text);
     }
     if (own.route != NULL)

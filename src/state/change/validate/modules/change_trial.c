@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "config/model/modules/module_file.h"
 #include "config/model/modules/module_source.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
@@ -92,7 +93,8 @@ void change_trial_check(struct change_view *v, const struct change_part *parts, 
             change_check_problem(&result->warnings, p->path, "payload", "%s", p->load_problem);
         } else if (!is_new_source(p)) {
             CHANGE_CHECK_PROBLEM_AS(&result->warnings, MODEL_PROBLEM_COMPILE_ERROR, p->path,
-                                    "payload", "%s cannot load: %s", p->label.p, p->load_problem);
+                                    "payload", "module %.*s/%s cannot load: %s", STR_ARG(p->ref.ns),
+                                    module_file_label(&p->resource->module), p->load_problem);
         } else {
             CHANGE_CHECK_PROBLEM_AS(&result->problems, MODEL_PROBLEM_COMPILE_ERROR, p->path,
                                     "payload", "%s", p->load_problem);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "config/model/modules/builtin_modules.h"
+#include "config/model/modules/module_file.h"
 #include "config/model/modules/module_uses.h"
 #include "config/model/modules/options_schema.h"
 #include "core/base/mem.h"
@@ -27,6 +28,7 @@ struct batch {
     const struct change_part *part; /* NULL: the request does not change the module */
     char *ns;
     char *module;
+    char *label; /* what people see in place of its name */
     char *version_of;
     json_t *schema;
     json_t *options; /* an array, with one element for each use */
@@ -60,13 +62,14 @@ static const struct change_part *if_changed(const struct change_part *part)
 }
 
 static struct batch *add_batch(struct options_check *c, const struct change_part *part,
-                               const struct model_module *m)
+                               const struct model_module *m, const char *label)
 {
     struct batch *b = mem_alloc(sizeof(*b));
     *b = (struct batch){
         .part = part,
         .ns = mem_strdup(m->ns),
         .module = mem_strdup(m->name),
+        .label = mem_strdup(label),
         .version_of = mem_strdup(m->version_of),
         .schema = json_incref(m->options_schema),
         .options = json_array(),
@@ -85,6 +88,7 @@ static void destroy_batch(struct batch *b)
     json_decref(b->options);
     free(b->ns);
     free(b->module);
+    free(b->label);
     free(b->version_of);
     free(b);
 }
@@ -103,7 +107,7 @@ static void add_schema(struct options_check *c, const struct change_part *part,
     if (schema == NULL)
         return;
     m.options_schema = schema;
-    (void)add_batch(c, part, &m);
+    (void)add_batch(c, part, &m, module_file_label(&m));
     c->has_changed_module = c->has_changed_module || part != NULL;
 }
 
@@ -143,7 +147,7 @@ static void add_use(struct options_check *c, struct batch *first, struct use use
                                        .name = first->module,
                                        .version_of = first->version_of,
                                        .options_schema = first->schema};
-        first->open = add_batch(c, first->part, &m);
+        first->open = add_batch(c, first->part, &m, first->label);
     }
     struct batch *b = first->open;
     vec_push(&b->uses, use);
@@ -313,7 +317,7 @@ static void add_problem(const struct options_check *c, const struct batch *b, co
     if (use->part != NULL)
         (void)snprintf(field, sizeof(field), "%s.options", use->field);
     CHANGE_CHECK_PROBLEM_AS(c->problems, MODEL_PROBLEM_SCHEMA_VIOLATION, blamed->path, field,
-                            "%s, module %s: %s%.*s", use->owner, b->module,
+                            "%s, module %s: %s%.*s", use->owner, b->label,
                             has_root ? "options" : "", STR_ARG(text));
 }
 
