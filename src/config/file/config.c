@@ -168,6 +168,27 @@ json_t *config_to_json(const struct config *c)
                      "automatic", write_automatic(c), HIDDEN_VALUES_KEY, c->hidden_values);
 }
 
+enum { SHARED_SOURCE_MIN = 16 * 1024 };
+
+/* Parsing has made a copy of a file's source for each path that lists it. */
+static void share_sources(const json_t *modules)
+{
+    json_auto_t *by_length = json_object();
+    for (size_t m = 0; m < json_array_size(modules); m++) {
+        json_t *module = json_array_get(modules, m);
+        json_t *source = json_object_get(module, "payloadRaw");
+        json_auto_t *length = json_sprintf("%zu", json_string_length(source));
+        json_t *alike = json_ensure_array(by_length, json_string_value(length));
+        size_t i = 0;
+        while (i < json_array_size(alike) && json_equal(json_array_get(alike, i), source) == 0)
+            i++;
+        if (i < json_array_size(alike))
+            json_put_shared(module, "payloadRaw", json_array_get(alike, i));
+        else if (json_string_length(source) >= SHARED_SOURCE_MIN)
+            json_push_shared(alike, source);
+    }
+}
+
 enum err_code config_from_json(const json_t *json, struct config **ret, struct err *e)
 {
     json_t *keys = json_object_get(json, "keys");
@@ -178,6 +199,7 @@ enum err_code config_from_json(const json_t *json, struct config **ret, struct e
     const char *file = json_get_string(json, "file");
     c->file = file == NULL ? NULL : mem_strdup(file);
     reader_read(keys, c, &r);
+    share_sources(json_object_get(c->init_resources, "modules"));
     read_automatic(c, json_object_get(json, "automatic"));
     read_certificate(&c->proxy.tls, json_object_get(json, "certificate"));
     read_certificate(&c->admin.tls, json_object_get(json, "admin_certificate"));

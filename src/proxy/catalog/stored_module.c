@@ -5,13 +5,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/model/modules/module_file.h"
+#include "config/model/modules/source_digest.h"
 #include "core/base/hash.h"
 #include "core/codec/base64.h"
 
-/* Workers of all releases must use the same limit, to agree on the modules' fingerprints. */
-enum { LARGE_BYTES = 1024 * 1024, HASH_SIZE = 17 };
+/* Workers agree on fingerprints only with the same limits. Canary keys depend on the large one. */
+enum { SMALL_BYTES = 16 * 1024, LARGE_BYTES = 1024 * 1024, HASH_SIZE = 17 };
 
-struct model_resource *stored_module_decode(struct str json, struct err *e)
+static struct model_resource *decode(struct str json, struct err *e)
 {
     const struct str key = STR("\"payload\":\"");
     const char *found = json.len > LARGE_BYTES ? memmem(json.p, json.len, key.p, key.len) : NULL;
@@ -30,4 +32,31 @@ struct model_resource *stored_module_decode(struct str json, struct err *e)
     struct model_resource *r = model_decode_stored(MODEL_MODULE, buf_str(&text), e);
     buf_finish(&text);
     return r;
+}
+
+/* The key of a canary has a hash of its source with another seed. */
+struct model_resource *stored_module_decode(struct str json, struct err *e)
+{
+    struct model_resource *r = decode(json, e);
+    if (r != NULL && str_of(r->module.version_of).len == 0 &&
+        str_of(r->module.payload).len > SMALL_BYTES)
+        source_digest_replace(&r->module);
+    return r;
+}
+
+void stored_module_share(struct model_module *m, json_t **known)
+{
+    const struct module_file f = module_file_of(m);
+    if (!module_file_is_label(f) || m->compiled == NULL)
+        return;
+    json_auto_t *key = json_sprintf("%s %s", m->ns, f.tag.p);
+    json_t *twin = json_object_get(*known, json_string_value(key));
+    if (json_equal(twin, m->compiled) != 0) {
+        json_decref(m->compiled);
+        m->compiled = json_incref(twin);
+        return;
+    }
+    if (*known == NULL)
+        *known = json_object();
+    (void)json_object_set(*known, json_string_value(key), m->compiled);
 }

@@ -5,8 +5,13 @@
 
 #include "config/model/model.h"
 
-/* Like model_decode_stored() for a module, but a large source is replaced by its hash. */
+/* Like model_decode_stored() for a module, but only a small source or that of a canary may stay.
+ * Others are replaced by a hash. */
 struct model_resource *stored_module_decode(struct str json, struct err *e)
     __attribute__((warn_unused_result));
+
+/* Each path that lists a file by itself has a stored module. This gives them one compiled form.
+ * *known has those so far, and starts as NULL; the caller releases it. */
+void stored_module_share(struct model_module *m, json_t **known);
 
 #endif

@@ -21,16 +21,24 @@ static bool is_same(const json_t *a, const json_t *b)
 
 static bool has_same_parts(const struct script_code *code, const struct model_module *m)
 {
-    return is_same(code->map, json_object_get(m->compiled, "map")) &&
+    return is_same(code->js, json_object_get(m->compiled, "js")) &&
+           is_same(code->map, json_object_get(m->compiled, "map")) &&
            is_same(code->wasm, module_wasm_files(m->compiled));
+}
+
+/* It is longer than an address. A worker has only the digest of a long source, so the key is short. */
+static char *content_key(const struct model_module *m, const json_t *js)
+{
+    return mem_printf("code of %s %zu %.*s", module_file_label(m), json_string_length(js),
+                      STR_ARG(str_of(m->payload)));
 }
 
 struct script_code *script_code_acquire(struct realm *realm, const struct model_module *m,
                                         bool by_content)
 {
     json_t *js = json_object_get(m->compiled, "js");
-    by_content = by_content && json_string_length(js) > sizeof(json_t *); /* unlike any address */
-    struct hmap_node *n = by_content ? hmap_get(&realm->codes, json_text_str(js)) : NULL;
+    char *key = by_content ? content_key(m, js) : NULL;
+    struct hmap_node *n = by_content ? hmap_get(&realm->codes, str_of(key)) : NULL;
     if (n != NULL && !has_same_parts(container_of(n, struct script_code, node), m))
         by_content = false;
     if (!by_content)
@@ -44,8 +52,10 @@ struct script_code *script_code_acquire(struct realm *realm, const struct model_
         if (module_file_is_label(module_file_of(m)))
             code->file = mem_strdup(module_file_label(m));
         code->version = ++realm->vm->codes_created;
-        hmap_add(&realm->codes, &code->node, by_content ? json_text_str(js) : key_of(&code->js));
+        code->key = by_content ? mem_strdup(key) : NULL;
+        hmap_add(&realm->codes, &code->node, by_content ? str_of(code->key) : key_of(&code->js));
     }
+    free(key);
     code->refs++;
     return code;
 }
@@ -60,6 +70,7 @@ void script_code_release(struct realm *realm, struct script_code *code)
     json_decref(code->wasm);
     json_decref(code->mentions);
     free(code->file);
+    free(code->key);
     free(code);
     if (realm->codes.count == 0) {
         hmap_finish(&realm->codes);

@@ -9,7 +9,8 @@
 struct realm;
 
 struct script_code {
-    struct hmap_node node; /* in the realm's codes, by the address or the text of js */
+    struct hmap_node node; /* in the realm's codes, by key or else by the address of js */
+    char *key;             /* stands for the content; may be NULL */
     json_t *js;            /* of the compiled form; the reference keeps its address unique */
     json_t *map;           /* of the compiled form */
     char *file;            /* the path that people see in place of the name; NULL: none */

@@ -1,5 +1,7 @@
 // The modules of sites: where a path's requests go after its module, module fields, and canaries of a file.
 import assert from 'node:assert/strict';
+import { chmodSync, readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import test from 'node:test';
 import { dgate } from '../lib/dgate.mjs';
 import { until, withGateway, withUpstream } from '../lib/gateway.mjs';
@@ -31,6 +33,10 @@ const FILES = {
     'pool.js': 'export const poolOf = () => (globalThis.shopPool ??= []);',
     'joins.js': 'import { poolOf } from "./pool.js"; export function requestModifier() { poolOf().push("joins"); }',
     'shows.js': 'import { poolOf } from "./pool.js"; export const requestHandler = () => Response.json(poolOf());',
+    'balance.js': `import { middleware } from "dgate";
+        export default middleware((request, next, ctx) => next(request, { url: ctx.service().endpoints.find((e) => e.healthy).url + "/" + ctx.service().name }));`,
+    'service.js': 'export const requestHandler = (ctx) => Response.json(ctx.service());',
+    'options.js': 'export const optionsSchema = { $schema: "dgate:options", type: "object", required: ["word"] }; export function requestModifier() {}',
     'slow.js': 'await null; let n = 0; export const requestHandler = () => Response.json([++n]);',
     'www/request/a.txt': 'file',
     'www/handler/a.txt': 'file',
@@ -271,6 +277,40 @@ test('people see the path of a file, and its stored name stays', (t) => withSite
 
 test('an error about a chain names its files', (t) => withSite(t, async ({ apply, upstream }) => {
     assert.match(await apply({ upstream, module: ['./url.js', './url2.js'] }, {}, 1), /modules "url\.js" and "url2\.js" both export fetchUpstream/);
+    assert.match(await apply({ upstream, module: ['./request.js', './options.js'] }, {}, 1), /module options\.js: options must have required property 'word'/);
+    const modules = [{ name: 'stored', payloadFile: './url.js', tags: ['site-file:url.js'] }];
+    assert.match(await apply({ upstream }, { modules, namespaces: [{ name: 'default', modules: ['stored'] }] }, 1), /module "url\.js" exports fetchUpstream/);
+    const pair = [{ name: 'check', payloadFile: './request.js', tags: ['site-file:request.js'] }, { name: 'user', payloadRaw: 'export * from "./check";' }];
+    assert.match(await apply({ upstream, modules: ['check', 'user'] }, { modules: pair, namespaces: [{ name: 'default', modules: ['check'] }] }, 1), /both list module "request\.js"/);
+}));
+
+test("a path's middleware sees the service of the site, and a handler sees none", (t) => withSite(t, async ({ apply, get, upstream }) => {
+    await apply({ upstream, '/balance': { module: './balance.js' }, '/service': './service.js' });
+    assert.deepEqual([(await get('/balance')).json.url, (await get('/service')).text], ['/app.test/balance', 'null']);
+}));
+
+test('a file that many paths list is bundled and kept once', () => withGateway({ workers: 1 }, async (gateway) => {
+    const { dir, file } = gateway;
+    const paths = ['/a', '/b', '/c'];
+    const deploy = async (word, listed) => {
+        const sites = { 'http://app.test': Object.fromEntries(listed.map((path) => [path, './app.js'])) };
+        writeFiles(dir, { 'word.js': `export const word = "${word}${' '.repeat(20_000)}";`, runs: '', 'dgate.json': JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), sites }) });
+        const { status, stderr } = await dgate(dir, ['reload', file], { env: { PATH: `${dir}/bin:${process.env.PATH}` } });
+        assert.equal(status, 0, stderr);
+        assert.equal(readFileSync(join(dir, 'runs'), 'utf8'), 'run\n');
+        assert.equal(readFileSync(join(dir, '.dgate/dgate.json.bundles.json'), 'utf8').split(word).length, 2);
+        const texts = [];
+        for (const path of listed) texts.push((await gateway.proxy(path, { headers: { Host: 'app.test' } })).text);
+        return texts;
+    };
+    writeFiles(dir, {
+        'app.js': 'import { word } from "./word.js"; let n = 0; export const requestHandler = () => new Response(word.trim() + ++n);',
+        'bin/esbuild': `#!/bin/sh\necho run >> ${dir}/runs\nexec ${resolve('node_modules/.bin/esbuild')} "$@"`,
+    });
+    chmodSync(join(dir, 'bin/esbuild'), 0o755);
+    assert.deepEqual(await deploy('first', paths), ['first1', 'first2', 'first3']);
+    assert.deepEqual(await deploy('first', [...paths, '/d']), ['first4', 'first5', 'first6', 'first7']);
+    assert.deepEqual(await deploy('other', paths), ['other1', 'other2', 'other3']);
 }));
 
 test('files share an object through globalThis, also after a deployment', (t) => withSite(t, async ({ apply, get, upstream }) => {

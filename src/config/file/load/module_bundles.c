@@ -1,5 +1,6 @@
 /* The file maps the hash of a module's entry, which includes its source, to the members that
- * bundling changed. A removed member is null. The key "wrangler" has the translation. */
+ * bundling changed, or to another hash with the same changes. A removed member is null. The key
+ * "wrangler" has the translation. */
 #include "config/file/load/module_bundles.h"
 
 #include <errno.h>
@@ -118,6 +119,16 @@ static bool write_shared(const char *path, const struct location *at, const json
                                          : access(at->file, F_OK) != 0 || unlink(at->file) == 0;
 }
 
+/* Returns a new value for the file: the changes, or the hash of an entry that has them. */
+static json_t *value_of(json_t *bundles, json_t *changes)
+{
+    json_each_member (hash, known, bundles) {
+        if (json_equal(known, changes) != 0)
+            return json_string(hash);
+    }
+    return json_incref(changes);
+}
+
 enum err_code module_bundles_save(const char *path, const json_t *before, const json_t *after,
                                   json_t *translation, struct err *e)
 {
@@ -129,8 +140,8 @@ enum err_code module_bundles_save(const char *path, const json_t *before, const 
         char hash[JSON_HASH_SIZE];
         json_t *changes = changes_of(json_array_get(before, i), json_array_get(after, i));
         json_hash_value(json_array_get(before, i), hash);
-        if (json_object_size(changes) > 0)
-            json_put_shared(bundles, hash, changes);
+        if (json_object_size(changes) > 0 && json_object_get(bundles, hash) == NULL)
+            json_put(bundles, hash, value_of(bundles, changes));
         json_decref(changes);
     }
     const bool ok = private_fd >= 0 ? write_private(bundles) : write_shared(path, &at, bundles);
@@ -217,7 +228,8 @@ void module_bundles_use(const char *path, json_t *modules, struct report *r)
     json_each (item, modules) {
         char hash[JSON_HASH_SIZE];
         json_hash_value(item, hash);
-        apply_changes(item, json_object_get(bundles, hash));
+        const char *same = json_get_string(bundles, hash);
+        apply_changes(item, json_object_get(bundles, same != NULL ? same : hash));
     }
     json_decref(bundles);
 }

@@ -1,6 +1,7 @@
 #include "config/model/modules/canary_settings.h"
 
 #include "config/model/fields/scalar.h"
+#include "config/model/modules/source_digest.h"
 #include "core/base/hash_owner.h"
 #include "core/codec/json/json_access.h"
 
@@ -31,18 +32,19 @@ static uint64_t add_resource(uint64_t hash, const struct model_resource *r)
     return hash;
 }
 
-static uint64_t add_module(uint64_t hash, const struct model_module *m)
+static uint64_t add_module(uint64_t source_hash, const struct model_module *m)
 {
     char none[] = "";
     struct model_resource r = {.kind = MODEL_MODULE, .module = *m};
     r.module.payload = none; /* it is hashed without being decoded */
-    return add_resource(hash_bytes(hash, str_of(m->payload)), &r);
+    return add_resource(source_hash, &r);
 }
 
 uint64_t canary_settings_digest(const struct model_module *canary,
                                 const struct model_module *stable)
 {
-    return add_module(stable != NULL ? add_module(0, stable) : 0, canary);
+    const uint64_t seed = stable != NULL ? add_module(source_digest_of(stable), stable) : 0;
+    return add_module(hash_bytes(seed, str_of(canary->payload)), canary);
 }
 
 uint64_t canary_settings_key(uint64_t digest, const struct model_route *route)

@@ -1,5 +1,6 @@
 #include "programs/cli/resource/module_bundle.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "config/bundle/bundle.h"
@@ -56,9 +57,9 @@ static void warn_of_unexported(const struct bundle_request *request)
     }
 }
 
-/* Replaces the module's source by its bundle, if it needs one. */
-static bool bundle_module(json_t *module, const struct bundle_request *request, json_t *inputs,
-                          struct model_problems *problems)
+/* Returns the bundle as a new string, null if the source needs none, or NULL after a problem. */
+static json_t *make_code(const struct bundle_request *request, json_t *inputs,
+                         struct model_problems *problems)
 {
     struct bundle b;
     const bool ok = bundle_make(request, &b, problems);
@@ -68,16 +69,24 @@ static bool bundle_module(json_t *module, const struct bundle_request *request, 
         diag_note("warning: %s is not bundled with the files that it imports; run: " BUNDLE_INSTALL,
                   request->path);
     }
-    if (ok && b.code.len > 0) {
-        if (request->esbuild == NULL)
-            warn_of_unexported(request);
-        (void)json_object_del(module, "payload");
-        (void)json_object_del(module, "module_type");
-        json_put_str(module, "payloadRaw", buf_str(&b.code));
-        json_put_string(module, "moduleType", "javascript");
-    }
+    json_t *code = NULL;
+    if (ok)
+        code = b.code.len > 0 ? json_text_string(buf_str(&b.code)) : json_null();
+    if (json_is_string(code) && request->esbuild == NULL)
+        warn_of_unexported(request);
     bundle_finish(&b);
-    return ok;
+    return code;
+}
+
+/* Replaces the module's source by a result of make_code(), if that is a bundle. */
+static void use_code(json_t *module, json_t *code)
+{
+    if (!json_is_string(code))
+        return;
+    (void)json_object_del(module, "payload");
+    (void)json_object_del(module, "module_type");
+    json_put_shared(module, "payloadRaw", code);
+    json_put_string(module, "moduleType", "javascript");
 }
 
 /* --- resource files --- */
@@ -114,7 +123,7 @@ static bool contains(const json_t *list, const json_t *value)
     return false;
 }
 
-/* Returns the modules of the routes that list this one. If the files have no such route, it is
+/* Returns the other modules of the routes that list this one. If the files have no such route, it is
  * defined elsewhere and may list any module of the files. */
 static json_t *listed_with(const json_t *lists, json_t *module)
 {
@@ -142,7 +151,32 @@ static json_t *listed_with(const json_t *lists, json_t *module)
         if (may_share_namespace(other, module))
             json_push_shared(listed, json_object_get(other, "name"));
     }
-    return listed;
+    json_t *others = json_array();
+    json_each (name, listed) {
+        if (!json_equal(name, json_object_get(module, "name")) && !contains(others, name))
+            json_push_shared(others, name);
+    }
+    json_decref(listed);
+    return others;
+}
+
+/* Bundles a file once for all the paths that list it. made has the results so far. */
+static bool bundle_once(json_t *module, const struct bundle_request *r, json_t *made,
+                        json_t *inputs, struct model_problems *problems)
+{
+    const struct str name = str_of(r->name);
+    json_auto_t *parts = json_pack(
+        "[o, o, o, O?, O?]", json_text_string(str_of(r->path)), json_text_string(str_of(r->folder)),
+        json_text_string(str_slice(name, 0, str_after_last(name, '/'))), r->esbuild, r->listed);
+    char *key = json_dumps(parts, JSON_COMPACT);
+    json_t *code = json_incref(json_object_get(made, key));
+    if (code == NULL)
+        code = make_code(r, inputs, problems);
+    const bool ok = code != NULL && !json_is_false(code);
+    use_code(module, code);
+    (void)json_object_set_new(made, key, code != NULL ? code : json_false());
+    free(key);
+    return ok;
 }
 
 /* Creating such a file makes the module a bundle. */
@@ -160,6 +194,7 @@ bool module_bundle_lists(json_t *lists, const json_t *sources, const json_t *fol
                          json_t *inputs, struct model_problems *problems)
 {
     const json_t *modules = json_object_get(lists, "modules");
+    json_auto_t *made = json_object();
     bool ok = true;
     for (size_t i = 0; i < json_array_size(modules); i++) {
         json_t *module = json_array_get(modules, i);
@@ -178,7 +213,7 @@ bool module_bundle_lists(json_t *lists, const json_t *sources, const json_t *fol
         json_t *listed = request.esbuild == NULL ? listed_with(lists, module) : NULL;
         request.listed = listed;
         if (is_needed)
-            ok = bundle_module(module, &request, inputs, problems) && ok;
+            ok = bundle_once(module, &request, made, inputs, problems) && ok;
         else
             add_missing_imports(&request, inputs);
         json_decref(listed);
@@ -224,7 +259,9 @@ static enum exit_status bundle_file(struct action_call *call, struct bundle_requ
     for (size_t i = 0; i < json_array_size(names) && status == EXIT_STATUS_OK; i++)
         status = add_if_stored(call, json_array_get(names, i), listed);
     request->listed = listed;
-    if (status == EXIT_STATUS_OK && !bundle_module(call->fields, request, NULL, &problems))
+    json_auto_t *code = status == EXIT_STATUS_OK ? make_code(request, NULL, &problems) : NULL;
+    use_code(call->fields, code);
+    if (status == EXIT_STATUS_OK && code == NULL)
         status = EXIT_STATUS_USAGE;
     for (size_t i = 0; i < problems.n; i++)
         diag_error("%s: %s", problems.v[i].path, problems.v[i].text);

@@ -54,6 +54,7 @@ struct catalog_loader {
     struct store_read *read;     /* of the current batch; NULL: there is none */
     uint64_t batch_revision;     /* its last change */
     struct catalog_stage *stage; /* NULL until the batch is complete */
+    json_t *compiled_forms;      /* of the batch, for stored_module_share() */
     VEC_OF(struct spent_stage);  /* to be released */
 };
 
@@ -74,7 +75,7 @@ static void add_certificate(struct store_read *read, struct model_domain *d, str
 
 /* Decodes a stored resource into the stage, or else into the catalog. Logs and skips an intact
  * one that this release cannot read. */
-static void put_value(const struct catalog_loader *l, const struct model_ref *ref, struct str key,
+static void put_value(struct catalog_loader *l, const struct model_ref *ref, struct str key,
                       struct str value)
 {
     struct err e = {0};
@@ -88,6 +89,8 @@ static void put_value(const struct catalog_loader *l, const struct model_ref *re
         log_error("state", "cannot decode %s from the store: %s", label, e.msg);
         return;
     }
+    if (ref->kind == MODEL_MODULE)
+        stored_module_share(&resource->module, &l->compiled_forms);
     if (ref->kind == MODEL_DOMAIN && resource->domain.acme)
         add_certificate(l->read, &resource->domain, key);
     if (ref->kind == MODEL_ROUTE && str_contains(json, STR("\"" MODEL_UNUSED_FIELD "\":{")))
@@ -116,7 +119,7 @@ static bool read_key(struct ipc_reader *in, struct str *key, struct model_ref *r
            model_key_parse(*key, ref) && affects_catalog(ref->kind);
 }
 
-static void stage_key(const struct catalog_loader *l, struct ipc_reader *in)
+static void stage_key(struct catalog_loader *l, struct ipc_reader *in)
 {
     struct model_ref ref;
     struct str key = {0};
@@ -191,6 +194,8 @@ static void end_batch(struct catalog_loader *l)
     if (l->stage != NULL)
         vec_push(l, (struct spent_stage){l->stage});
     l->stage = NULL;
+    json_decref(l->compiled_forms);
+    l->compiled_forms = NULL;
     drop_changes(&l->staged);
     store_read_close(l->read);
     l->read = NULL;
@@ -348,7 +353,7 @@ uint64_t catalog_loader_last_revision(const struct catalog_loader *l)
 
 static bool load_one(void *user, struct str key, struct str value)
 {
-    const struct catalog_loader *l = user;
+    struct catalog_loader *l = user;
     struct model_ref ref;
     (void)update_heartbeat(l);
     if (model_key_parse(key, &ref) && affects_catalog(ref.kind))

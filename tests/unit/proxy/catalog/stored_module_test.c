@@ -1,7 +1,13 @@
 /* A worker's view of stored modules. */
+#include <stdlib.h>
 #include <string.h>
 
+#include "config/model/modules/canary_settings.h"
+#include "config/model/modules/source_digest.h"
 #include "core/base/buf.h"
+#include "core/base/container.h"
+#include "core/base/hash.h"
+#include "core/base/mem.h"
 #include "proxy/catalog/stored_module.h"
 #include "testing.h"
 
@@ -27,7 +33,7 @@ static struct model_resource *decode(size_t groups, const char *tail)
 static void a_small_source_stays(void **state)
 {
     (void)state;
-    const size_t groups = (size_t)512 * 1024 / 3 + 1;
+    const size_t groups = 4096;
     struct model_resource *r = decode(groups, "");
     assert_int_equal(strlen(r->module.payload), 4 * groups);
     model_destroy(r);
@@ -47,11 +53,65 @@ static void a_large_source_still_tells_versions_apart(void **state)
     model_destroy(b);
 }
 
+/* A stored verdict has that digest. */
+static void a_replaced_source_keeps_the_digest_of_its_canary(void **state)
+{
+    (void)state;
+    struct model_resource *stable = decode(MIB / 8, "");
+    struct model_resource *canary = decode(1, "");
+    struct model_module whole = stable->module;
+    whole.payload = mem_alloc(MIB / 2 + 1);
+    for (size_t i = 0; i < MIB / 2; i++)
+        whole.payload[i] = "YWFh"[i % 4];
+    assert_true(strlen(stable->module.payload) < 100);
+    assert_true(canary_settings_digest(&canary->module, &stable->module) ==
+                canary_settings_digest(&canary->module, &whole));
+    assert_true(source_digest_of(&stable->module) == hash_bytes(0, str_of(whole.payload)));
+    free(whole.payload);
+    model_destroy(canary);
+    model_destroy(stable);
+}
+
+static void the_paths_of_a_file_share_an_equal_compiled_form(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *tag;
+        const char *js;
+        bool shares; /* with the previous row */
+    } rows[] = {{"site-file:a.ts", "1", false}, {"site-file:a.ts", "1", true},
+                {"site-file:a.ts", "2", false}, {"site-file:a.ts", "2", true},
+                {"site-file:b.ts", "2", false}, {"other", "2", false},
+                {"other", "2", false}};
+    struct model_resource *previous = NULL;
+    json_t *known = NULL;
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct err e = {0};
+        char *json = mem_printf("{\"name\":\"m%zu\",\"namespace\":\"n\",\"payload\":\"YQ==\","
+                                "\"tags\":[\"%s\"],\"compiled\":{\"js\":\"%s\"}}",
+                                i, rows[i].tag, rows[i].js);
+        struct model_resource *r = stored_module_decode(str_of(json), &e);
+        assert_non_null(r);
+        stored_module_share(&r->module, &known);
+        assert_string_equal(json_string_value(json_object_get(r->module.compiled, "js")),
+                            rows[i].js);
+        assert_int_equal(previous != NULL && previous->module.compiled == r->module.compiled,
+                         rows[i].shares);
+        model_destroy(previous);
+        previous = r;
+        free(json);
+    }
+    model_destroy(previous);
+    json_decref(known);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_small_source_stays),
         cmocka_unit_test(a_large_source_still_tells_versions_apart),
+        cmocka_unit_test(a_replaced_source_keeps_the_digest_of_its_canary),
+        cmocka_unit_test(the_paths_of_a_file_share_an_equal_compiled_form),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
