@@ -82,7 +82,7 @@ test('its commands give its output', async (t) => {
     async function save({ name, text }) {
         const from = dev?.printed.length;
         writeFiles(cwd, { [name]: text });
-        if (name === 'dgate.yaml') await dev?.prints(/dgate\.yaml.* saved: live/, from);
+        if (name === 'dgate.yaml') await dev?.prints(/dgate\.yaml saved: live/, from);
     }
 
     async function run({ command, output }) {
@@ -98,6 +98,7 @@ test('its commands give its output', async (t) => {
         } else {
             const { stdout, stderr } = await promisify(execFile)('bash', ['-c', command], options);
             assert.match(stdout.replaceAll('\r', '').trim(), patternOf(output), `$ ${command}\nexpected:\n${output}\nprinted:\n${stdout}${stderr}`);
+            if (command.endsWith('> .env')) await dev.prints(/\.env saved: /); // or that reload would take the next save along
         }
     }
 
