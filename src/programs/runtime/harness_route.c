@@ -4,6 +4,7 @@
 
 #include "config/model/fields/fields.h"
 #include "config/model/policies/policies.h"
+#include "config/routing/known_mistakes.h"
 #include "config/routing/router.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
@@ -110,8 +111,6 @@ static struct model_resource *make_route(const json_t *fields, const json_t *ser
         json_put(more, "paths", json_pack("[s]", "/**"));
     if (json_object_get(fields, "methods") == NULL)
         json_put(more, "methods", json_pack("[s]", "*"));
-    if (json_object_get(fields, "tags") == NULL) /* only the test can call it */
-        json_put(more, "tags", json_pack("[s]", "accept:llm_open"));
     if (service != NULL)
         json_put(more, "service", json_string(service_name(service)));
     return decode_resource(MODEL_ROUTE, fields, ROUTE_NAME, more, problems);
@@ -185,6 +184,18 @@ static bool check_chain(const struct model_resource *route, const struct source_
     return report.ok;
 }
 
+/* Rejects a known mistake, as a server does at the write. service may be NULL. */
+static bool check_mistakes(const struct model_resource *route, const struct model_resource *service,
+                           struct model_problems *problems)
+{
+    struct known_mistake m;
+    if (!known_mistakes_of_route((struct guard_settings){.route = &route->route}, &m) &&
+        (service == NULL || !known_mistakes_of_resource(service, &m)))
+        return true;
+    model_problems_add(problems, m.field, "%s", m.text);
+    return false;
+}
+
 static bool fill_catalog(struct harness_route *r, const json_t *fields, const json_t *service,
                          const struct source_list *modules, struct model_problems *problems)
 {
@@ -196,7 +207,7 @@ static bool fill_catalog(struct harness_route *r, const json_t *fields, const js
             ? decode_resource(MODEL_SERVICE, service, SERVICE_NAME, json_object(), problems)
             : NULL;
     if (route == NULL || ns == NULL || (s == NULL && service != NULL) ||
-        !check_policy(r->harness, route, problems) ||
+        !check_mistakes(route, s, problems) || !check_policy(r->harness, route, problems) ||
         (fields != NULL && !check_chain(route, modules, problems))) {
         model_destroy(route);
         model_destroy(ns);

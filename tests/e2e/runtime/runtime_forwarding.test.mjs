@@ -18,7 +18,7 @@ test('dgate/test runs the llm policy and a copy of its module, with fake service
             ? { status: 429, headers: { "Retry-After": "3600" } }
             : { headers: { "Content-Type": "text/event-stream" }, body: events };
         const fakes = { upstream, services: { a: {}, b: {} } };
-        const routes = [route({ module: "./llm.ts", options }, fakes), route([], { ...fakes, policies: { llm: options } })];
+        const routes = [route({ module: "./llm.ts", options }, fakes), route([], { ...fakes, policies: { llm: options, auth: false } })];
         it.each([0, 1])("falls back, pauses for a minute, and counts", async (i) => {
             await metrics.clear();
             await secrets.put("key", "sk");
@@ -31,10 +31,12 @@ test('dgate/test runs the llm policy and a copy of its module, with fake service
             expect(r.forwarded.map((request) => request.host[0] + request.json().model)).toEqual(["am", "bn", "bn", "am", "bn"]);
             expect(await metrics.value("llm_tokens_total", { target: "b/n" })).toBe(21);
         });
+        it("rejects a provider's key without a guard, as a server does", () =>
+            expect(route([], { ...fakes, policies: { llm: options } }).get("/")).rejects.toThrow("auth: false"));
         it("rejects an invalid service", () => expect(route([], { services: { a: { retires: 1 } } }).get("/")).rejects.toThrow("retires"));`);
     const { status, stdout, stderr } = spawnSync(join(BIN, 'dgate-runtime'), ['test', '--timeout', '30000', dir], { encoding: 'utf8' });
     assert.equal(status, 0, stdout + stderr);
-    assert.equal(stdout.match(/^ok /gm).length, 3);
+    assert.equal(stdout.match(/^ok /gm).length, 4);
 });
 
 test('dgate/test runs ctx.reject() and the handlers that policies select', (t) => {
