@@ -177,3 +177,17 @@ test('a path without a target moves no request, and a guard covers all below it'
     });
     t.diagnostic(`${cases.length} sites`);
 }));
+
+test('mcp.tools is a target: without an upstream beside it, it offers routes', () => withUpstream(echo, (url) => {
+    const site = { upstream: url, attemptTimeout: '5s', '/orders': { name: 'orders', methods: 'GET' }, '/mcp': { mcp: { tools: ['orders'] } } };
+    return withGateway({ workers: 1, sites: { 'http://a.test': site } }, async (gateway) => {
+        const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'tools/call', params: { name: 'orders' } });
+        const { json } = await gateway.proxy('/mcp', { method: 'POST', body, headers: { Host: 'a.test', 'Content-Type': 'application/json' } });
+        assert.deepEqual(json.result.content, [{ type: 'text', text: '/orders' }]);
+
+        writeFileSync(`${gateway.dir}/guard.json`, JSON.stringify({ sites: { 'http://a.test': { upstream: url, '/mcp': { mcp: { tools: ['search'] } } } } }));
+        const { status, stderr } = await dgate(gateway.dir, ['check', 'guard.json']);
+        assert.equal(status, 1);
+        assert.match(stderr, /search is not a route .* write its upstream or service beside mcp/);
+    });
+}));

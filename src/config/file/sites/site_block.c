@@ -276,7 +276,7 @@ bool site_block_names_service(const struct site_block *b)
 bool site_block_has_destination(const struct site_block *b)
 {
     return site_block_has_upstream(b) || site_block_names_service(b) ||
-           find(b, STR("folder")) != NULL;
+           find(b, STR("folder")) != NULL || site_block_responds_by(b, "mcp");
 }
 
 bool site_block_has_module(const struct site_block *b)

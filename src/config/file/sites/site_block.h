@@ -65,7 +65,7 @@ json_t *site_block_value(const struct site_block *b, const char *name);
 bool site_block_has_upstream(const struct site_block *b);
 bool site_block_names_service(const struct site_block *b);
 
-/* Returns true for either of those, or a folder. */
+/* Returns true for either of those, a folder, or mcp.tools. */
 bool site_block_has_destination(const struct site_block *b);
 
 bool site_block_has_module(const struct site_block *b);
