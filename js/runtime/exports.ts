@@ -122,6 +122,7 @@ function missedHandler({ main }: Sources): string | undefined {
 export interface ExportFault {
     why: string;
     isCertain: boolean; // false: the export may also be a helper, or be left out on purpose
+    lacksValue?: boolean; // a handler that must have a value is undefined
 }
 
 // Returns what a module exports in place of a request's handler, if anything. called has its real handlers.
@@ -168,6 +169,10 @@ function misplacedMiddleware({ named, main }: Sources): string | undefined {
 // Without one of these, a request would pass unchecked, or a response unredacted.
 const mustHaveValue = (name: string): boolean => name === "responseModifier" || GUARDS.includes(name);
 
+function isDeclared({ named, main }: Sources, name: string): boolean {
+    return name in named || (main !== undefined && mainMember(main, "fetch") === undefined && name in main);
+}
+
 // Returns the module's handlers, or an error message. isOnly: no other module can import() it as a library.
 export function functionsOf(exports: unknown, isOnly: boolean): ModuleFunctions | string {
     const sources = sourcesOf(exports);
@@ -180,8 +185,7 @@ export function functionsOf(exports: unknown, isOnly: boolean): ModuleFunctions 
         // A framework's application object has its own errorHandler, which is not for DGate.
         const isOurs = name !== "errorHandler" || typeof fetch !== "function" || (main !== undefined && isPlain(main));
         const f = isOurs ? handlerOf(sources, name, found.warnings) : named[name];
-        if (f === undefined && mustHaveValue(name) && (name in named || (main !== undefined && fetch === undefined && name in main)))
-            return `${name} is exported but has no value`;
+        if (f === undefined && mustHaveValue(name) && isDeclared(sources, name)) return `${name} is exported but has no value`;
         if (f === undefined || f === null) continue;
         if (typeof f !== "function" && name === REQUEST_FINISHED) continue; // older modules may export anything by this name
         if (typeof f !== "function") return `${name} is exported but is not a function`;
@@ -212,9 +216,12 @@ export function functionsOf(exports: unknown, isOnly: boolean): ModuleFunctions 
 // The trial load rejects a certain fault. A worker only reports it, because a module that runs today must keep running.
 export function exportFaultOf(exports: unknown): ExportFault | undefined {
     const given = functionsOf(exports, true);
-    if (typeof given === "string") return { why: given, isCertain: true };
-    if (given.middleware !== undefined) return undefined;
     const sources = sourcesOf(exports);
+    if (typeof given === "string") {
+        const lacksValue = NAMES.some((name) => mustHaveValue(name) && isDeclared(sources, name) && handlerOf(sources, name, []) === undefined);
+        return { why: given, isCertain: true, lacksValue };
+    }
+    if (given.middleware !== undefined) return undefined;
     const misplaced = misplacedMiddleware(sources);
     if (misplaced !== undefined) return { why: misplaced, isCertain: true };
     const hasGuard = given.fetch !== undefined || GUARDS.some((name) => given.functions.has(name));

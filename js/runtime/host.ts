@@ -360,7 +360,7 @@ export interface Host {
     wasmLease(): object;
     wasmResize(lease: object, bytes: number): boolean;
 
-    unusable(why: string, isCertain: boolean): void; // the trial load found an export that looks like a handler, but does not run
+    unusable(why: string, isCertain: boolean, lacksValue?: boolean): void; // the trial load found an export that looks like a handler, but does not run
     exportFault(module: number, why: string): void; // a worker found the same; "": it found none
     namespaceName(): string; // of this JavaScript context
     environment(): string[]; // host name, then names and values of variables

@@ -229,7 +229,7 @@ export class RouteModules implements Loader {
         try {
             for (const instance of this.#instances) {
                 const fault = exportFaultOf(instance.load());
-                if (fault !== undefined) host.unusable(fault.why, fault.isCertain);
+                if (fault !== undefined) host.unusable(fault.why, fault.isCertain, fault.lacksValue);
                 else if (exportedMiddleware(instance.load()) !== undefined && !mayBeMiddleware(instance)) host.unusable(UNSEEN_MIDDLEWARE, true);
             }
         } catch (error) {

@@ -44,8 +44,9 @@ static json_t *unusable_of(const struct script_trial_export *x)
     char text[TEXT_MAX];
     (void)snprintf(text, sizeof(text), "%s: %s",
                    x->is_certain ? "cannot run" : "may skip a handler", x->why);
-    return json_pack("{s:o}", x->is_certain ? "unusable" : "doubtful",
-                     json_text_string(str_of(text)));
+    return json_pack("{s:o, s:s*}", x->is_certain ? "unusable" : "doubtful",
+                     json_text_string(str_of(text)), "code",
+                     x->is_undefined ? "undefined_handler" : NULL);
 }
 
 json_t *trial_load_run(struct script_trial *trial, const struct config *c,

@@ -8,7 +8,7 @@
  *   Response: {"id": n, "ok": true, "problems": [{"file", "line", "column", "text"}]}
  * There is at most one problem. It has no line if that is unknown, and a file only in a bundle.
  * A module that loads may have the problem {"unusable": text} or {"doubtful": text}, as in its
- * compiled form. */
+ * compiled form. With a handler that is undefined, it also has "code": "undefined_handler". */
 #ifndef PROGRAMS_RUNTIME_TRIAL_LOAD_H
 #define PROGRAMS_RUNTIME_TRIAL_LOAD_H
 

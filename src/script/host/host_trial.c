@@ -10,14 +10,15 @@ static JSValueRef inconclusive(HOST_PARAMETERS)
     return JSValueMakeUndefined(ctx);
 }
 
-/* unusable(why, isCertain) */
+/* unusable(why, isCertain, lacksValue) */
 static JSValueRef unusable(HOST_PARAMETERS)
 {
     struct script_vm *vm = vm_entry_vm();
     size_t length = 0;
-    if (argc == 2 && vm->trial != NULL && vm->trial_unusable == NULL) {
+    if (argc >= 2 && vm->trial != NULL && vm->trial_unusable == NULL) {
         vm->trial_unusable = jsvalue_copy(ctx, argv[0], &length);
         vm->is_trial_certain = JSValueToBoolean(ctx, argv[1]);
+        vm->is_trial_undefined = argc > 2 && JSValueToBoolean(ctx, argv[2]);
     }
     return JSValueMakeUndefined(ctx);
 }

@@ -64,6 +64,7 @@ static void clear(struct script_trial *t)
     vm->trial = "null";
     vm->trial_unusable = NULL;
     vm->is_trial_certain = false;
+    vm->is_trial_undefined = false;
     vm->is_trial_inconclusive = false;
 }
 
@@ -80,7 +81,8 @@ static enum err_code run(struct script_trial *t, const struct script_trial_optio
     struct script_vm *vm = t->vm;
     vm->trial = names != NULL ? names : "null";
     const enum err_code rc = load(vm, m, e);
-    *ret = (struct script_trial_export){vm->trial_unusable, vm->is_trial_certain};
+    *ret = (struct script_trial_export){vm->trial_unusable, vm->is_trial_certain,
+                                        vm->is_trial_undefined};
     if (rc != ERR_OK || vm->is_trial_inconclusive) {
         free(ret->why);
         ret->why = NULL;

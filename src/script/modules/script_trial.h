@@ -24,8 +24,9 @@ void script_trial_finish(struct script_trial *t); /* leaves it zeroed */
 
 /* An export that looks like a handler, but does not run. */
 struct script_trial_export {
-    char *why;       /* the caller frees it; NULL: there is none */
-    bool is_certain; /* false: the author may have meant it so */
+    char *why;         /* the caller frees it; NULL: there is none */
+    bool is_certain;   /* false: the author may have meant it so */
+    bool is_undefined; /* the handler is exported, but has no value */
 };
 
 /* Returns ERR_OK if m loads or is inconclusive. Otherwise returns an error as

@@ -55,6 +55,7 @@ struct script_vm {
     bool is_trial_inconclusive;
     char *trial_unusable; /* see struct script_trial_export; may be NULL */
     bool is_trial_certain;
+    bool is_trial_undefined;
     struct body_budget *values; /* for script_values.h; NULL: no limit */
     struct ilist parsed_values; /* struct script_values of the runs that have parsed theirs */
     size_t values_held;         /* the sum of script_values.held */

@@ -19,10 +19,10 @@ struct check {
 static void on_loaded(void *user, const json_t *problems, const struct err *error)
 {
     struct check *c = user;
-    const struct str text = json_text_member(json_array_get(problems, 0), "unusable");
-    if (error == NULL && str_ends(text, STR(" is exported but has no value"))) {
-        log_error("change", "after the upgrade, module %s/%s %.*s; export a function or null",
-                  c->module->ns, module_file_label(c->module), STR_ARG(text));
+    const json_t *problem = json_array_get(problems, 0);
+    if (error == NULL && str_eq(json_text_member(problem, "code"), STR("undefined_handler"))) {
+        log_error("change", "after the upgrade, module %s/%s %s; export a function or null",
+                  c->module->ns, module_file_label(c->module), json_get_text(problem, "unusable"));
         c->ok = false;
     }
     loop_stop(c->loop);
