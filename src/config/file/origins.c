@@ -8,10 +8,9 @@
 
 #define ROUTE "route "
 
-/* The packed form has one string per entry, such as "routes[3]". Each of its lines has a place
- * without the file's name, and then the rest of each path with that place, after tabs. */
-#define PACKED      "packed"
-#define PACKED_FILE "packed file"
+/* The packed form has one string per entry, such as "routes[3]". Each of its lines has a line
+ * number, a space and a place, and then the rest of each path with that place, after tabs. */
+#define PACKED "packed"
 
 enum { KEY_SIZE = 256 };
 
@@ -69,8 +68,7 @@ static void store_entry(json_t *entries, struct str entry, struct buf *text)
     buf_clear(text);
 }
 
-void origins_pack(json_t *packed, json_t *origins, const char *file, origins_line_fn line_of,
-                  const void *user)
+void origins_pack(json_t *packed, json_t *origins, origins_line_fn line_of, const void *user)
 {
     json_t *entries = json_object();
     struct str entry = STR("");
@@ -85,8 +83,7 @@ void origins_pack(json_t *packed, json_t *origins, const char *file, origins_lin
         if (!str_eq(own, entry))
             store_entry(entries, entry, &text);
         if (text.len == 0 || !str_eq(place, last)) {
-            const int line = line_of(user, place.p);
-            (void)!(line > 0 ? buf_addf(&text, "\n:%d: ", line) : buf_add(&text, STR("\n: ")));
+            (void)!buf_addf(&text, "\n%d ", line_of(user, place.p));
             add_without_separators(&text, place);
         }
         (void)!buf_add(&text, STR("\t"));
@@ -97,51 +94,51 @@ void origins_pack(json_t *packed, json_t *origins, const char *file, origins_lin
     store_entry(entries, entry, &text);
     buf_finish(&text);
     json_put(packed, PACKED, entries);
-    json_put_str(packed, PACKED_FILE, str_of(file));
 }
 
-static struct str find_packed(const json_t *entries, struct str key)
+static struct str find_packed(const json_t *entries, struct str key, int *line)
 {
     const size_t len = entry_length(key);
     const char *at = json_string_value(json_object_getn(entries, key.p, len));
-    struct str place = {0};
+    struct str place = STR("0 ");
     while (at != NULL && *at != '\0') {
         const struct str part = {at + 1, strcspn(at + 1, "\t\n")};
-        if (*at == '\n')
+        if (*at == '\n') {
             place = part;
-        else if (str_eq(part, str_skip(key, len)))
-            return place;
+        } else if (str_eq(part, str_skip(key, len))) {
+            *line = (int)strtol(place.p, NULL, 10);
+            return str_skip(place, str_index(place, ' ', 0) + 1);
+        }
         at = part.p + part.len;
     }
     return (struct str){0};
 }
 
-char *origins_translate(const json_t *origins, struct str text)
+char *origins_locate(const json_t *origins, struct str path, int *line)
 {
     char key[KEY_SIZE];
     const json_t *packed = json_object_get(origins, PACKED);
-    const struct str file = packed != NULL ? json_text_member(origins, PACKED_FILE) : STR("");
-    for (size_t len = str_index(text, ':', 0); origins != NULL && len > 0; len--) {
-        if (!is_boundary(text, len) || !to_key(str_slice(text, 0, len), key))
+    *line = 0;
+    for (size_t len = str_index(path, ':', 0); origins != NULL && len > 0; len--) {
+        if (!is_boundary(path, len) || !to_key(str_slice(path, 0, len), key))
             continue;
-        const struct str place =
-            packed != NULL ? find_packed(packed, str_of(key)) : json_text_member(origins, key);
+        const struct str place = packed != NULL ? find_packed(packed, str_of(key), line)
+                                                : json_text_member(origins, key);
         if (place.len == 0)
             continue;
-        char *translated = mem_alloc(file.len + place.len + text.len - len + 1);
+        char *translated = mem_alloc(place.len + path.len - len + 1);
         char *at = translated;
-        (void)str_copy_to(&at, file);
         (void)str_copy_to(&at, place);
-        (void)str_copy_to(&at, str_skip(text, len));
+        (void)str_copy_to(&at, str_skip(path, len));
         return translated;
     }
     return NULL;
 }
 
-static struct str without_line(const char *place)
+char *origins_translate(const json_t *origins, struct str path)
 {
-    const char *start = place != NULL ? strstr(place, ": sites.") : NULL;
-    return str_of(start != NULL ? start + strlen(": ") : place);
+    int line = 0;
+    return origins_locate(origins, path, &line);
 }
 
 const char *origins_heir(const json_t *origins, const char *path, char out[ORIGINS_HEIR_SIZE])
@@ -149,9 +146,9 @@ const char *origins_heir(const json_t *origins, const char *path, char out[ORIGI
     const struct str text = str_of(path);
     char *field = origins_translate(origins, text);
     char *entry = origins_translate(origins, str_slice(text, 0, entry_length(text)));
-    const struct str heir = without_line(entry);
+    const struct str heir = str_of(entry);
     out[0] = '\0';
-    if (str_starts(text, STR("routes[")) && heir.len > 0 && !str_starts(without_line(field), heir))
+    if (str_starts(text, STR("routes[")) && heir.len > 0 && !str_starts(str_of(field), heir))
         (void)snprintf(out, ORIGINS_HEIR_SIZE, " (inherited by %.*s)", STR_ARG(heir));
     free(field);
     free(entry);
@@ -184,17 +181,22 @@ void origins_add_route(json_t *origins, struct str ns, struct str name, struct s
     json_put_str(origins, key, line);
 }
 
-const char *origins_lines(const json_t *origins, const char *text, char out[ORIGINS_LINES_SIZE])
+static const char *line_of_route(const json_t *origins, const json_t *route)
+{
+    char key[KEY_SIZE];
+    const char *name = json_get_text(route, "name");
+    (void)snprintf(key, sizeof(key), ROUTE "%s/%s", json_get_text(route, "namespace"), name);
+    const char *line = json_get_string(origins, key);
+    (void)snprintf(key, sizeof(key), ROUTE "/%s", name);
+    return line != NULL ? line : json_get_string(origins, key);
+}
+
+const char *origins_lines(const json_t *origins, const json_t *routes, char out[ORIGINS_LINES_SIZE])
 {
     const char *lines[2] = {NULL, NULL};
     size_t n = 0;
-    for (const char *at = text; n < 2 && (at = strstr(at, ROUTE)) != NULL; at++) {
-        char key[KEY_SIZE];
-        const struct str label = {at, strlen(ROUTE) + strcspn(at + strlen(ROUTE), " :,;")};
-        (void)snprintf(key, sizeof(key), ROUTE "%.*s",
-                       STR_ARG(str_skip(label, str_index(label, '/', 0))));
-        const json_t *line = json_object_getn(origins, label.p, label.len);
-        lines[n] = json_string_value(line != NULL ? line : json_object_get(origins, key));
+    for (size_t i = 0; n < 2 && i < json_array_size(routes); i++) {
+        lines[n] = line_of_route(origins, json_array_get(routes, i));
         n += lines[n] != NULL ? 1 : 0;
     }
     (void)snprintf(out, ORIGINS_LINES_SIZE, "%s%s%s%s", n > 0 ? lines[0] : "", n > 1 ? " and " : "",

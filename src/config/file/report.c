@@ -7,6 +7,7 @@
 #include "config/file/origins.h"
 #include "config/model/operations/hidden_values.h"
 #include "core/base/mem.h"
+#include "core/codec/json/json_access.h"
 
 enum { TEXT_MAX = 16384, WARNINGS_MAX = 200 };
 
@@ -37,26 +38,59 @@ int report_line(const struct report *r, const char *path)
     return line;
 }
 
-static char *locate(const struct report *r, const char *path, size_t *key_at)
+char *report_join(const char *file, int line, const char *key)
 {
-    struct buf b;
+    const char *gap = *key != '\0' ? ": " : "";
+    return line > 0 ? mem_printf("%s:%d%s%s", file, line, gap, key)
+                    : mem_printf("%s%s%s", file, gap, key);
+}
+
+json_t *report_json(enum model_problem_code code, const char *file, int line, const char *key,
+                    const char *text)
+{
+    json_t *problem = json_pack("{s:s}", "code", model_problems_code_name(code));
+    char *location = file != NULL ? report_join(file, line, key) : NULL;
+    char *message = file != NULL ? mem_printf("%s: %s", location, text) : mem_strdup(text);
+    json_put_str(problem, "message", str_of(message));
+    if (file != NULL)
+        json_put_str(problem, "file", str_of(file));
+    if (line > 0)
+        json_put_int(problem, "line", line);
+    if (*key != '\0')
+        json_put_str(problem, "key", str_of(key));
+    free(message);
+    free(location);
+    return problem;
+}
+
+void report_list(const struct report *r, json_t *problems)
+{
+    for (size_t i = 0; i < r->problems.n; i++) {
+        const struct model_problem *p = &r->problems.v[i];
+        const struct report_parts *at = &r->parts[i];
+        json_push(problems, report_json(p->code, at->is_located ? r->file : NULL, at->line,
+                                        at->key_at > 0 ? p->path + at->key_at : "", p->text));
+    }
+}
+
+static char *locate(const struct report *r, const char *path, struct report_parts *parts)
+{
     char *origin = origins_translate(r->origins, str_of(path));
-    path = origin != NULL ? origin : path;
-    buf_init(&b, TEXT_MAX);
-    int line = line_of(r, path);
-    bool ok = line > 0 ? buf_addf(&b, "%s:%d", r->file, line) : buf_addf(&b, "%s", r->file);
-    ok = ok && (*path == '\0' || buf_addf(&b, ": %s", path));
-    *key_at = ok && *path != '\0' ? b.len - strlen(path) : 0;
-    if (!ok)
-        buf_clear(&b);
+    const char *key = origin != NULL ? origin : path;
+    parts->is_located = true;
+    parts->line = line_of(r, key);
+    if (strlen(key) > TEXT_MAX)
+        key = "";
+    char *location = report_join(r->file, parts->line, key);
+    parts->key_at = *key != '\0' ? strlen(location) - strlen(key) : 0;
     free(origin);
-    return buf_take(&b, NULL);
+    return location;
 }
 
 char *report_location(const struct report *r, const char *path)
 {
-    size_t key_at = 0;
-    return locate(r, path, &key_at);
+    struct report_parts parts = {0};
+    return locate(r, path, &parts);
 }
 
 /* One key of a site can be in many of its routes. */
@@ -78,7 +112,7 @@ add_va(struct report *r, enum model_problem_code code, enum model_cause cause, c
     buf_init(&text, TEXT_MAX);
     bool ok = buf_vaddf(&text, fmt, args);
     struct report_parts parts = {.own_len = text.len};
-    char *location = locate(r, path, &parts.key_at);
+    char *location = locate(r, path, &parts);
     if (!is_repeated(r, location, buf_cstr(&text))) {
         if (r->problems.n < MODEL_PROBLEMS_MAX)
             r->parts[r->problems.n] = parts;

@@ -7,8 +7,10 @@
 
 /* The parts of a problem's strings. */
 struct report_parts {
-    size_t key_at;  /* in its location, after "FILE:LINE: "; 0: it has no key */
-    size_t own_len; /* of its text, before what origins_heir() has added */
+    bool is_located; /* its location starts with the report's file */
+    int line;        /* 0: unknown */
+    size_t key_at;   /* in its location, after "FILE:LINE: "; 0: it has no key */
+    size_t own_len;  /* of its text, before what origins_heir() has added */
 };
 
 struct report {
@@ -25,6 +27,17 @@ struct report {
     json_t *users_files; /* the paths of the htpasswd files that its sites name; owned; or NULL */
     json_t *translation; /* see config/file/load/wrangler_projects.h; owned; or NULL */
 };
+
+/* Returns "FILE:LINE: KEY", without a line of 0 or an empty key. The caller frees it. */
+char *report_join(const char *file, int line, const char *key);
+
+/* Returns a problem as data: {code, message}, and file, line and key if they are known. file may be
+ * NULL; then it has no place. */
+json_t *report_json(enum model_problem_code code, const char *file, int line, const char *key,
+                    const char *text) __attribute__((warn_unused_result));
+
+/* Appends the report's problems to a list, in that form. */
+void report_list(const struct report *r, json_t *problems);
 
 /* Returns a key's location, such as "config.dgate.yaml:12: proxy.prot". A key without a line gets
  * that of its nearest ancestor. The caller frees the result. */

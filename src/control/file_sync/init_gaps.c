@@ -35,10 +35,11 @@ static bool warn(void *user, const struct guard_gaps_finding *f)
     char label[MODEL_LABEL_SIZE];
     char text[TEXT_SIZE];
     char lines[ORIGINS_LINES_SIZE];
+    json_auto_t *routes = guard_gaps_routes(f);
     model_ref_label(&f->subject, label);
     (void)snprintf(text, sizeof(text), "%s: %s: %s", label, f->field, f->text);
     if (j->warnings < WARNINGS_MAX)
-        log_warn("change", "%s%s", origins_lines(j->config->origins, text, lines), text);
+        log_warn("change", "%s%s", origins_lines(j->config->origins, routes, lines), text);
     else if (j->warnings == WARNINGS_MAX)
         log_warn("change", "there are more guard gaps; see dgate doctor");
     return ++j->warnings <= WARNINGS_MAX;

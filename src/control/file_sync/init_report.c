@@ -7,15 +7,14 @@
 #include "config/file/load/entry_lines.h"
 #include "config/file/origins.h"
 #include "config/file/reload/reload_result.h"
+#include "config/file/report.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
 
-#define INITIAL "proxy.init_resources."
-
 /* The parts of a path such as "routes[3].policies.cors". */
 struct entry {
-    char list[32]; /* "": the path names no entry */
+    char list[64]; /* with its root; "": the path names no entry */
     size_t index;
     bool is_top_level;
     struct str field;
@@ -23,9 +22,8 @@ struct entry {
 
 static struct entry entry_of(struct str path)
 {
-    struct entry e = {.is_top_level = !str_starts(path, STR(INITIAL))};
+    struct entry e = {.is_top_level = !str_starts(path, STR(ENTRY_LINES_INITIAL))};
     uint64_t index = 0;
-    path = e.is_top_level ? path : str_skip(path, strlen(INITIAL));
     const size_t open = str_index(path, '[', 0);
     const size_t close = str_index(path, ']', 0);
     if (open >= close || close == path.len ||
@@ -37,17 +35,27 @@ static struct entry entry_of(struct str path)
     return e;
 }
 
-/* Returns "FILE:LINE: KEY", or path if the line is unknown. The caller frees it. */
-static char *locate(const struct config *config, const char *path, const struct entry *e)
+static const char *file_of(const struct config *config)
 {
-    char *place = origins_translate(config->origins, str_of(path));
-    if (place != NULL)
-        return place;
-    json_auto_t *lines =
-        e->is_top_level ? entry_lines_get(config->origins, e->list, e->index) : NULL;
-    const int line = entry_lines_of(lines, e->field);
-    return line > 0 && config->file != NULL ? mem_printf("%s:%d: %s", config->file, line, path)
-                                            : mem_strdup(path);
+    return config->file != NULL ? config->file : "configuration";
+}
+
+static json_t *problem_of(const struct config *config, const struct model_problem *p,
+                          const struct entry *e)
+{
+    char heir[ORIGINS_HEIR_SIZE];
+    int line = 0;
+    char *place = origins_locate(config->origins, str_of(p->path), &line);
+    char *text = mem_printf("%s%s", p->text, origins_heir(config->origins, p->path, heir));
+    if (place == NULL) {
+        json_auto_t *lines = entry_lines_get(config->origins, e->list, e->index);
+        line = entry_lines_of(lines, e->field);
+    }
+    json_t *problem =
+        report_json(p->code, file_of(config), line, place != NULL ? place : p->path, text);
+    free(text);
+    free(place);
+    return problem;
 }
 
 static json_t *source_of(const struct config *config, const struct model_problem *p,
@@ -62,19 +70,24 @@ static json_t *source_of(const struct config *config, const struct model_problem
 void init_report_problems(const struct config *config, const struct model_problems *problems)
 {
     for (const struct model_problem *p = problems->v; p < problems->v + problems->n; p++) {
-        char heir[ORIGINS_HEIR_SIZE];
         const struct entry e = entry_of(str_of(p->path));
-        const struct model_problem shown = {
-            .code = p->code,
-            .path = locate(config, p->path, &e),
-            .text = mem_printf("%s%s", p->text, origins_heir(config->origins, p->path, heir))};
-        json_t *problem = reload_result_problem(&shown, config->file);
-        if (p->line > 0 && strcmp(e.list, "modules") == 0)
+        json_t *problem = problem_of(config, p, &e);
+        if (p->line > 0 &&
+            (strcmp(e.list, "modules") == 0 || strcmp(e.list, ENTRY_LINES_INITIAL "modules") == 0))
             json_put(problem, "source", source_of(config, p, &e));
         reload_result_log_problem("state", problem);
-        free(shown.path);
-        free(shown.text);
     }
+}
+
+void init_report_summarize(const struct config *config, const struct model_problems *problems,
+                           struct err *e)
+{
+    if (problems->n == 0 || e->code != ERR_INVALID)
+        return;
+    const struct entry entry = entry_of(str_of(problems->v[0].path));
+    json_auto_t *first = problem_of(config, &problems->v[0], &entry);
+    (void)err_set(e, e->code, problems->n > 1 ? "%.420s (and %zu more)" : "%s",
+                  json_get_text(first, "message"), problems->n - 1);
 }
 
 /* In a check, a removal is no warning: the caller warns of those that weaken a guard. */

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/file/origins.h"
 #include "config/model/operations/hidden_fields.h"
 #include "control/file_sync/init_attempt.h"
 #include "control/file_sync/init_drift.h"
@@ -253,10 +252,7 @@ static void fail(struct init_attempt *a, const struct change_result *result)
 {
     struct err e = result->error;
     init_report_problems(a->config, &result->problems);
-    char *summary = origins_translate(a->config->origins, str_of(e.msg));
-    if (summary != NULL)
-        (void)err_set(&e, e.code, "%s", summary);
-    free(summary);
+    init_report_summarize(a->config, &result->problems, &e);
     finish(a, &e);
 }
 

@@ -92,6 +92,7 @@ struct change_result {
     uint64_t revision;  /* of the change; if nothing differed, of the stored resources */
     bool created;       /* single PUT: it did not exist before */
     bool has_guard_gap; /* even if the warnings have no space for it */
+    json_t *gaps;       /* [{warning, routes}] for those that they have; freed likewise; or NULL */
     /* The resource in API form (borrowed): what a single PUT stored. If a single item fails with
      * CHANGED, the current resource, at `revision`. May be NULL. */
     json_t *stored;

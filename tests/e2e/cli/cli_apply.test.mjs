@@ -54,11 +54,25 @@ test('folders, standard input, full configurations, and preserved secrets', () =
     await expect(run('-n default apply -f dgate.yaml -f all/a.yaml'), 0, /1 to create, 0 to change, 0 to delete, 1 unchanged/);
 }));
 
+test('in an npm project, a folder may have JSON data, but no misspelled list', () => withFiles(async ({ gateway, run, write }) => {
+    mkdirSync(join(gateway.dir, 'app'));
+    write('app/package.json', '{}');
+    write('app/data.json', '{"greetings": ["${UNSET}"]}');
+    write('app/a.json', '{"Services": [{"name": "a", "urls": ["http://h"]}]}');
+    await expect(run('diff -f app'), 1, /\+ service default\/a[^]*data\.json is skipped/);
+    await expect(run('diff -f app/data.json'), 2, /greetings: unknown key/);
+    write('app/a.json', '{"servics": []}');
+    await expect(run('diff -f app'), 2, /a\.json:1: servics: unknown key; did you mean services/);
+}));
+
 test('invalid input changes nothing and is reported with its location', () => withFiles(async ({ run, write }) => {
     write('bad.yaml', 'services:\n  - {name: a, urls: [http://h]}\nroutes:\n  - {name: r, methods: [GET]}\n');
     await expect(run('apply -f bad.yaml'), 2, /bad\.yaml:4: routes\[0\]\.paths: is required/);
     await expect(run('diff -f -', { input: 'routes: [{name: r, paths: [/], methods: [GET], service: none}]' }), 6, /400 error from server: .*none/);
     await expect(run('apply -f -', { input: 'routes: [{name: r, paths: [/], methods: [GET], service: none}]' }), 1, /400 error from server/);
+    write('a.yaml', 'routes: [{name: a, paths: [/a], policies: {respond: {text: a}}}]');
+    write('b.yaml', 'proxy: {init_resources: {routes: [{name: b, paths: [/b], service: none}]}}\nroutes:\n  - {name: c, paths: [/c], service: none}');
+    await expect(run('apply -f a.yaml -f b.yaml'), 1, /server: b\.yaml:1: proxy\.init_resources\.routes\[0\]\.service: .* \(and 1 more\)\n[^]*b\.yaml:3: routes\[0\]\.service: /);
     await expect(run('apply'), 2, /missing resource file; use --file FILE/);
     await expect(run('apply -f gone.yaml'), 2, /cannot read gone\.yaml/);
     await expect(run('apply -f bad.yaml --prune'), 2, /bad\.yaml:4/);

@@ -60,7 +60,7 @@ test('errors are reported with their location, and the previous version keeps se
     save('dgate.yaml', RESOURCES.replace('methods', 'methodz'));
     await until('the line', () => /dgate\.yaml saved: not live\n {2}dgate\.yaml:4: routes\[0\]\.methodz: unknown field; did you mean methods\?/.test(shown()));
     save('dgate.yaml', RESOURCES.replace('modules: [greet]', 'modules: [greet, missing]'));
-    await until('what the server says', () => /dgate\.yaml: route default\/greet: .*missing/.test(shown()));
+    await until('what the server says', () => /dgate\.yaml:4: routes\[0\]\.modules\[1\]: .*missing/.test(shown()));
     save('greet.ts', source('three'));
     await serves(gateway, 'three');
     save('dgate.yaml', RESOURCES.replace('paths: [/greet]', 'paths: [/greet, /more]'));
@@ -133,7 +133,7 @@ test('what the file no longer has is removed, also in a later session', () => wi
         const broken = '  - {name: broken, paths: [/broken], service: none}\n';
         save('dgate.yaml', RESOURCES.replace('[greet]}', '[greet], policies: {respond: {status: 503}}}') + extra + broken);
         await until('the valid entries are live', async () => (await status('/greet')) === 503 && (await status('/extra')) === 202);
-        await until('the error', () => /dgate\.yaml: route default\/broken: service: /.test(shown()));
+        await until('the error', () => /dgate\.yaml:6: routes\[2\]\.service: /.test(shown()));
         save('dgate.yaml', RESOURCES + extra);
         await until('the removal', () => shown().includes('removed from route default/greet: policies.respond'));
         await serves(gateway, 'one');

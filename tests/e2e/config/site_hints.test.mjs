@@ -67,7 +67,7 @@ test('every search word leads to its row', async () => {
     const all = ROWS.flatMap((row) => (row.words?.split(' ') ?? []).map((word) => ({ word, row }))).filter(({ word }) => !settings.includes(word));
     while (all.length > 0) {
         const batch = all.splice(0, 20);
-        const errors = await errorsOf(batch.map(({ word }) => `${word}: 1`), ['expand']);
+        const errors = await errorsOf(batch.map(({ word }) => `${word}: {}`), ['expand']);
         for (const [i, { row }] of batch.entries())
             assert.ok(errors[i].includes(row.line ?? row.address ?? row.top ?? row.note), errors[i]);
     }
@@ -76,21 +76,20 @@ test('every search word leads to its row', async () => {
 const SECRET = 'hunter2';
 /** @type {[string, RegExp][]} */
 const GUESSES = [
-    ['max_body_size: 10m', /^max_body_size: unknown key; write maxRequestBody: 100MB$/],
-    ['max_request_body: big', /^max_request_body: expected .*; write max_request_body: 100MB$/],
+    ['max_body_size: big', /^max_body_size: unknown key; with your own values, write maxRequestBody: 100MB$/],
+    ['max_request_body: big', /^max_request_body: expected .*; with your own values, write max_request_body: 100MB$/],
     ['status: 301', /redirect: \{to: \/new, status: 301\}/],
     ['cors: true', /write cors: https:/],
     ['rateLimit: {requests: 10}', /write rateLimit: 100\/1m$/],
-    ['rateLimit: 100 per minute', /^rateLimit: expected a rate, .*write rateLimit: 100\/1m$/],
+    ['rateLimit: 100 per minute', /^rateLimit: expected a rate, got a string; write rateLimit: 100\/1m$/],
     ['auth: {zzz: 1}', /valid fields: .*; a site also has users, usersFile and keys/],
     ['timeout: 45s', /write attemptTimeout: 45s$/],
     ['maxBodySize: 7MB', /write maxRequestBody: 7MB$/],
-    ['timeout: 45', /write attemptTimeout: 300s$/],
     ['auth: {basic: {zzz: 1}}', /valid fields: realm/],
     ['redirect: {to: "https://{request.host}/a"}', /write redirect: /],
     ['/a/**: {redirect: "https://example.com{request.path}"}', /write redirect: /],
     ['redirect: {host: "https://example.com"}', /write redirect: /],
-    ['rateLimit: {rate: 10, per: minute}', /; write rateLimit: 100\/1m$/],
+    ['rateLimit: {rate: 10, per: minute}', /; write rateLimit: 10\/1m$/],
     ['rateLimit: {rate: 10, burst: 5}', /write rateLimit: 100\/1m burst 20$/],
     ['rateLimit: {rate: 2/1m, key: a}', /write limitBy: /],
     ['upstream: [{url: "localhost:1", weight: 9}]', /weights: /],
@@ -108,7 +107,7 @@ const GUESSES = [
     [`auth: {apiKey: ${SECRET}}`, /write auth: \{keys: /],
     ['plugins: [{name: rate-limiting}]', /write rateLimit: /],
     ['enableGzip: true', /Write compress: true$/],
-    ['responseTimeout: 1m', /Write attemptTimeout: /],
+    ['responseTimeout: 1m', /Write attemptTimeout: 1m$/],
     ['compres: true', /did you mean compress\? Write compress: true$/],
     ['X-Robots-Tag: none', /write headers: /],
     ['stale_if_error: 1m', /move staleIfError below cache$/],
@@ -118,7 +117,7 @@ const GUESSES = [
     ['headers: {request: {X-Client: {client}}}', /put it in quotes$/],
     ['cors: {origins: "*", maxAge: 600}', /^cors\.maxAge: .*"10m"$/],
     ['headers: {request: {Host: a}}', /write rewrite: \{host: /],
-    ['auth: {keys: {deploy: short}}', /openssl rand -hex 32; write auth: \{keys: /],
+    ['auth: {keys: {deploy: short}}', /openssl rand -hex 32; with your own values, write auth: \{keys: /],
     ['auth: {usrs: {}}', /^auth\.usrs: /],
     ['auth: {basic: {relm: a}}', /^auth\.basic\.relm: unknown field; did you mean realm\?/],
     ['cors: {origins: "*", credentials: true}', /list the origins$/],
@@ -130,6 +129,15 @@ const GUESSES = [
     ['websockets: false', /turning that off in a site is not supported$/],
     ['public: false', /write auth: \{users: /],
     ['insecure: false', /verified by default/],
+    ['lb_policy: random', /that method is not supported/],
+    ['ip_hash: false', /remove the key$/],
+    ['sticky: false', /remove the key$/],
+    ['tls: {insecure: false}', /remove the key$/],
+    ['allow: none', /to reject all clients, write respond: 403/],
+    ['proxy_set_header: Host $host', /with your own values, write /],
+    [`proxy_set_header: X-Api-Key ${SECRET}`, /with your own values, write headers: /],
+    [`proxy_pass: http://u:${SECRET}@app`, /with your own values, write upstream: /],
+    [`ssl_certificate_key: ${SECRET}`, /your own certificate, write certFile: /],
     ['zzz: 1', /"Common settings"/],
 ];
 
@@ -141,6 +149,51 @@ test('a guess gets one error with its fix, and no password', async (t) => {
             assert.ok(!error.includes(SECRET), error);
         });
     }
+});
+
+const KEPT = {
+    'client_max_body_size: 25m': 'maxRequestBody: 25m',
+    'proxy_read_timeout: 3600': 'attemptTimeout: 3600s',
+    'read_timeout: 60000': 'attemptTimeout: 60000ms',
+    'timeouts: {connect: 1s, read: 2s}': 'attemptTimeout: 2s and connectTimeout: 1s',
+    'proxy_pass: http://localhost:4567': 'upstream: http://localhost:4567',
+    'reverse_proxy: :4567 app:80': 'upstream: [localhost:4567, app:80]',
+    'root: errors': 'folder: ./errors',
+    'try_files: $uri /app.html': 'folder: ./public and static: {fallback: /app.html}',
+    'healthcheck: {path: /up, interval: 3s}': 'healthPath: /up and healthInterval: 3s',
+    'lb_policy: round-robin': 'balance: round_robin',
+    'retry: off': 'retries: 0',
+    'max_conns: 12': 'maxConcurrent: 12',
+    'limit_req: 5r/s': 'rateLimit: 5/1s',
+    'throttle: {requests: 5, window: 30, burst: 9}': 'rateLimit: 5/30s burst 9',
+    'rate_limiting: {hour: 7}': 'rateLimit: 7/1h',
+    'allow: 192.0.2.0/24 2001:db8::/32': 'access: [192.0.2.0/24, 2001:db8::/32]',
+    'deny: 192.0.2.9': 'access: {deny: ["192.0.2.9"]}',
+    'deny: all': 'respond: 403',
+    'forward_auth: http://localhost:9/v': 'auth: {forward: {url: http://localhost:9/v, responseHeaders: [X-User]}}',
+    'allowed_origins: [https://a.test, https://b.test]': 'cors: [https://a.test, https://b.test]',
+    'add_header: X-A "b, c" always': 'headers: {X-A: "b, c"}',
+    'X-Version: "2"': 'headers: {X-Version: "2"}',
+    'header_up: {X-B: c}': 'headers: {request: {X-B: c}}',
+    'proxy_hide_header: Server': 'headers: {response: {remove: [Server]}}',
+    'expires: 7d': 'headers: {Cache-Control: max-age=604800}',
+    'hsts: false': 'headers: {Strict-Transport-Security: false}',
+    'encode: zstd gzip': 'compress: [zstd, gzip]',
+    'gzip: {enabled: false}': 'compress: false',
+    'ttl: 600': 'cache: 600s',
+    'return: 301 https://b.test/new': 'redirect: {to: https://b.test/new, status: 301}',
+    'return: 410': 'respond: 410',
+    'redir: https://b.test': 'redirect: https://b.test',
+    'strip_prefix: /api/': '/api/**: {stripPath: true}',
+    'add_prefix: /v3': 'rewrite: /v3/{*}',
+};
+
+test("a hint has the user's values, and its lines work", async () => {
+    const errors = await errorsOf(Object.keys(KEPT));
+    assert.deepEqual(errors.filter((error) => error.includes('your own values')), []);
+    assert.deepEqual(errors.map((error) => error.split('write ').at(-1)), Object.values(KEPT));
+    const { status, output } = await check(`sites:\n${Object.values(KEPT).map((line, i) => site(line.replaceAll(' and ', '\n'), i)).join('')}`);
+    assert.equal(status, 0, output);
 });
 
 test('a wrong shape gets the line to write, and no password', async () => {
@@ -166,7 +219,7 @@ test('the lines for a glob and a bare status work', async () => {
     const patterns = await advice(['"*.css": {cache: 1m}', '/v1.0/**/*.{css,js}: {cache: 1m}', '/**.min.js: {cache: 1m}']);
     assert.deepEqual(patterns, ['~/.*\\.css', '~/v1\\.0/.*\\.(css|js)', '~/.*\\.min\\.js']);
     const values = await advice(['/a: 404', '/a: "410"', '/a: 301 /b']);
-    assert.deepEqual(values, ['{respond: 404}', '{respond: 410}', '{redirect: {to: /new, status: 301}}']);
+    assert.deepEqual(values, ['{respond: 404}', '{respond: 410}', '{redirect: {to: /b, status: 301}}']);
     const lines = [...patterns.map((pattern) => `${pattern}: {cache: 1m}`), ...values.map((value) => `/a: ${value}`)];
     const { status, output } = await check(`sites:\n${lines.map(site).join('')}`);
     assert.equal(status, 0, output);
@@ -179,14 +232,15 @@ test('a conflict with an inherited setting names the path, and a wrong value doe
 });
 
 test('a setting at the top level is sent to its place', async () => {
-    const { output } = await check(`sites:\n${site('')}gzip: true\nrateLimit: 5/1s\nemail: a@example.com\nslowStart: 1s\nport: 8080\n`);
+    const { output } = await check(`sites:\n${site('')}gzip: true\nrateLimit: 5/1s\nemail: a@example.com\nslowStart: 1s\nport: 8080\nlog: false\n`);
+    assert.match(output, /:10: log: .*off by default; turning it off/);
     assert.match(output, /:5: gzip: .*in a site, write compress: true\n/);
-    assert.match(output, /:6: rateLimit: .*in a site, write rateLimit: 100\/1m\n/i);
-    assert.match(output, /:7: email: .*write acme: \{email: /);
+    assert.match(output, /:6: rateLimit: .*in a site, write rateLimit: 5\/1s\n/i);
+    assert.match(output, /:7: email: .*write acme: \{email: a@example\.com\}\n/);
     assert.match(output, /:8: slowStart: .*move it below a host\n/);
     assert.match(output, /:9: port: .*below the top-level key proxy\n/);
     const withoutSites = await check('upstream: localhost:3000\n');
     assert.equal(withoutSites.status, 1);
     assert.match((await check('tcp: {port: 5432}\n')).output, /sites serve only HTTP.*listeners.*write proxy: /);
-    assert.match(withoutSites.output, /:1: upstream: unknown key; .*in a site, write upstream: /);
+    assert.match(withoutSites.output, /:1: upstream: unknown key; .*in a site, write upstream: localhost:3000\n/);
 });

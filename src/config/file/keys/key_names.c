@@ -179,15 +179,13 @@ static const char *find_advice(const char *path)
         const char *advice;
     } rows[] = {
         {"metrics.port, metrics.listen, metrics.address, metrics.host",
-         "; the admin port serves /metrics. For a port of its own, write admin: {health_port: "
-         "9100, "
-         "health_metrics: true}"},
+         "; the admin port serves /metrics. For a port of its own, set admin.health_port to that "
+         "port, and admin.health_metrics: true"},
         {"metrics.path", "; another path than /metrics is not supported"},
         {"metrics.enabled, metrics.enable",
          "; metrics are on by default. To turn them off, write disable_metrics: true at the top "
          "level"},
-        {"storage.path, storage.directory, storage.folder, storage.location",
-         "; write storage: {dir: ./data}"},
+        {"storage.path, storage.directory, storage.folder, storage.location", "; rename it to dir"},
     };
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         if (str_has_item(str_of(rows[i].paths), str_of(path)))

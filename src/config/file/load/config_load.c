@@ -1,5 +1,7 @@
 /* Parses the text (a file or $DG_CONFIG_DATA) into a tree with expanded variables and line numbers,
  * then into struct config. One report collects all problems; only a syntax error stops early. */
+#include "config/file/load/config_load.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -123,9 +125,11 @@ static struct config *build(json_t *tree, const char *path, struct report *r)
     check_http3(c, r);
     kubernetes_keys_resolve(tree, c, r);
     top_level_read(&top, tree, r);
+    json_auto_t *initial = json_incref(c->init_resources);
     load_resources(c, top.lists, r);
     reach_warnings_report(c->init_resources, &sites, r);
-    entry_lines_add(&sites.lines, top.lists, site_keys, r);
+    entry_lines_add(&sites.lines, "", top.lists, site_keys, r);
+    entry_lines_add(&sites.lines, ENTRY_LINES_INITIAL, initial, NULL, r);
     json_decref(site_keys);
     /* An empty "sites" says that there is none, so it deletes the last one. */
     if (sites.document != NULL && c->top_level.first == NULL)
@@ -139,7 +143,7 @@ static struct config *build(json_t *tree, const char *path, struct report *r)
     encryption_keys_read(tree, c, r);
     static_dirs_resolve(c, r);
     c->origins = sites_file_finish_packed(&sites, r);
-    if (c->origins != NULL && json_array_size(locations) > 0)
+    if (c->origins != NULL && json_object_size(locations) > 0)
         json_put_shared(c->origins, TOP_LEVEL_LOCATIONS, locations);
     json_decref(locations);
     return c;
@@ -188,18 +192,21 @@ static enum err_code load(const char *path, struct report *r, struct config **re
     return rc;
 }
 
-enum err_code config_load(const char *path, struct config **ret, struct config_warnings *warnings,
-                          struct model_problems *problems, struct err *e)
+enum err_code config_load_report(const char *path, struct config **ret, struct report *r,
+                                 struct err *e)
 {
-    struct report r = {.file = "", .variables = json_object(), .server_variables = json_object()};
     struct err why = {0};
     struct config *c = NULL;
-    enum err_code rc = load(path, &r, &c, &why);
-    report_hide_variables(&r);
+    json_auto_t *variables = json_object();
+    json_auto_t *server_variables = json_object();
+    *r = (struct report){.file = "", .variables = variables, .server_variables = server_variables};
+    enum err_code rc = load(path, r, &c, &why);
+    report_hide_variables(r);
+    r->variables = r->server_variables = NULL;
     if (rc == ERR_OK)
-        rc = report_summary(&r, &why);
-    else
-        model_problems_add(&r.problems, "", "%s", why.msg);
+        rc = report_summary(r, &why);
+    else if (r->problems.n == 0)
+        model_problems_add(&r->problems, "", "%s", why.msg);
     if (rc == ERR_OK) {
         *ret = c;
     } else {
@@ -207,6 +214,14 @@ enum err_code config_load(const char *path, struct config **ret, struct config_w
         if (e != NULL)
             *e = why;
     }
+    return rc;
+}
+
+enum err_code config_load(const char *path, struct config **ret, struct config_warnings *warnings,
+                          struct model_problems *problems, struct err *e)
+{
+    struct report r;
+    const enum err_code rc = config_load_report(path, ret, &r, e);
     if (problems != NULL) {
         *problems = r.problems;
         r.problems = (struct model_problems){0};
@@ -215,8 +230,6 @@ enum err_code config_load(const char *path, struct config **ret, struct config_w
         *warnings = r.warnings;
         r.warnings = (struct config_warnings){0};
     }
-    json_decref(r.variables);
-    json_decref(r.server_variables);
     report_finish(&r);
     return rc;
 }

@@ -11,7 +11,7 @@
 
 #define MEMBER "entry lines"
 
-enum { NAME_SIZE = 384, ENTRY_PATH_SIZE = 48 };
+enum { NAME_SIZE = 384, ENTRY_PATH_SIZE = 64 };
 
 static bool is_disabled;
 
@@ -103,26 +103,28 @@ void entry_lines_disable(void)
     is_disabled = true;
 }
 
-void entry_lines_add(json_t **origins, json_t *lists, const json_t *sites, const struct report *r)
+void entry_lines_add(json_t **origins, const char *root, json_t *lists, const json_t *sites,
+                     const struct report *r)
 {
-    if (is_disabled || lists == NULL || r->problems.n > 0)
+    if (is_disabled || !json_is_object(lists) || r->problems.n > 0)
         return;
-    json_t *all = json_object();
+    if (*origins == NULL)
+        *origins = json_object();
+    json_t *all = json_ensure_object(*origins, MEMBER);
     json_each_member (name, list, lists) {
         struct entry e = {.r = r};
-        if (!model_kind_parse((struct str){name, strlen(name) - 1}, &e.kind) ||
+        if (json_array_size(list) == 0 ||
+            !model_kind_parse((struct str){name, strlen(name) - 1}, &e.kind) ||
             e.kind == MODEL_DOCUMENT)
             continue;
         json_t *located = json_array();
         for (size_t i = 0; i < json_array_size(list); i++) {
-            (void)snprintf(e.path, sizeof(e.path), "%s[%zu]", name, i);
+            (void)snprintf(e.path, sizeof(e.path), "%s%s[%zu]", root, name, i);
             json_push(located, locate(&e, json_array_get(list, i), sites));
         }
-        json_put(all, name, located);
+        (void)snprintf(e.path, sizeof(e.path), "%s%s", root, name);
+        json_put(all, e.path, located);
     }
-    if (*origins == NULL)
-        *origins = json_object();
-    json_put(*origins, MEMBER, all);
 }
 
 json_t *entry_lines_get(const json_t *origins, const char *list, size_t index)

@@ -1,18 +1,22 @@
-/* Entry lines: where the server's file has each top-level entry and its fields, and which site
+/* Entry lines: where the server's file has each entry and its fields, and which site
  * expands into it. They are kept in the configuration's origins. */
 #ifndef CONFIG_FILE_LOAD_ENTRY_LINES_H
 #define CONFIG_FILE_LOAD_ENTRY_LINES_H
 
 #include "config/file/report.h"
 
-/* Adds the lines of the top-level lists to *origins, which may be NULL. The lists include the
- * expansion of sites, the file's value of that key or NULL. */
-void entry_lines_add(json_t **origins, json_t *lists, const json_t *sites, const struct report *r);
+#define ENTRY_LINES_INITIAL "proxy.init_resources."
+
+/* Adds the lines of lists to *origins, which may be NULL. root is "" or ENTRY_LINES_INITIAL. The
+ * top-level lists include the expansion of sites, the file's value of that key or NULL. */
+void entry_lines_add(json_t **origins, const char *root, json_t *lists, const json_t *sites,
+                     const struct report *r);
 
 /* Makes that do nothing in this process. An offline gateway has no use for the lines. */
 void entry_lines_disable(void);
 
-/* Returns a new {"line": N, "site": KEY, "fields": ...} for a top-level entry, or NULL. */
+/* Returns a new {"line": N, "site": KEY, "fields": ...} for an entry, or NULL. list includes
+ * its root. */
 json_t *entry_lines_get(const json_t *origins, const char *list, size_t index)
     __attribute__((warn_unused_result));
 

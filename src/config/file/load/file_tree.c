@@ -129,11 +129,15 @@ static bool on_scalar(void *user, const char *path, int line, struct str text, c
     return true;
 }
 
-static enum err_code parse_failed(const char *file, const struct text_fault *f, struct err *e)
+static enum err_code parse_failed(struct report *r, const struct text_fault *f, struct err *e)
 {
-    if (f->line > 0)
-        return err_set(e, f->why.code, "%s:%zu: %s", file, f->line, f->why.msg);
-    return err_set(e, f->why.code, "%s: %s", file, f->why.msg);
+    r->line = (int)f->line;
+    report_problem(r, "", "%s", f->why.msg);
+    char *location = report_location(r, "");
+    r->line = 0;
+    (void)err_set(e, f->why.code, "%s: %s", location, f->why.msg);
+    free(location);
+    return f->why.code;
 }
 
 static enum err_code find_format(const char *file, enum format *ret, struct err *e)
@@ -180,7 +184,7 @@ enum err_code file_tree_parse(struct str text, file_tree_wants_fn wants, struct 
         return rc;
     text = text_encoding_strip_bom(text);
     if (text_encoding_find_fault(text, &fault))
-        return parse_failed(r->file, &fault, e);
+        return parse_failed(r, &fault, e);
     if (is_blank(text)) {
         value = json_null();
     } else if (format == FORMAT_JSON || yaml_is_json(text)) {
@@ -192,7 +196,7 @@ enum err_code file_tree_parse(struct str text, file_tree_wants_fn wants, struct 
     }
     if (value == NULL) {
         site_shapes_explain_yaml(text, &fault);
-        return parse_failed(r->file, &fault, e);
+        return parse_failed(r, &fault, e);
     }
     *tree = value;
     return ERR_OK;

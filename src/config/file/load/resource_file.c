@@ -20,6 +20,10 @@
 
 #define ROOT "proxy.init_resources"
 
+enum { ENTRY_SIZE = 64 };
+
+enum purpose { FOR_APPLY, FOR_APPLY_UNLESS_DATA, FOR_BUNDLING };
+
 /* Returns true if path is inside a resource: under proxy.init_resources, or in a top-level list as
  * in a file of lists. */
 static bool is_resource(const char *path)
@@ -55,6 +59,16 @@ static void check_other_keys(json_t *tree, struct report *r)
         if (!key_names_is_setting(key) && !key_names_is_extension(str_of(key)))
             report_unknown(key, r);
     }
+}
+
+/* A misspelled list is ours: if the file were skipped, its resources would be pruned. */
+static bool is_data(const char *path, json_t *tree)
+{
+    json_each_member (key, value, tree) {
+        if (key_names_is_setting(key) || top_level_claims(key))
+            return false;
+    }
+    return json_object_size(tree) > 0 && str_ends(str_of(path), STR(".json"));
 }
 
 /* Returns the source file path of each module. */
@@ -182,6 +196,27 @@ static void load_lists(const struct resources_input *in, struct report *r,
     json_decref(lists);
 }
 
+/* The server names an entry by its index among those of all files. */
+static void locate_entries(json_t *lists, const json_t *initial, const struct report *r,
+                           json_t *origins)
+{
+    json_each_member (name, list, lists) {
+        const size_t first = json_array_size(json_object_get(initial, name));
+        for (size_t i = 0; strcmp(name, "documents") != 0 && i < json_array_size(list); i++) {
+            char key[ENTRY_SIZE];
+            char path[ENTRY_SIZE];
+            (void)snprintf(key, sizeof(key), "%s[%zu]", name, i);
+            if (json_object_get(origins, key) != NULL)
+                continue;
+            (void)snprintf(path, sizeof(path), "%s%s[%zu]", i < first ? ROOT "." : "", name,
+                           i < first ? i : i - first);
+            char *location = report_location(r, path);
+            json_put_str(origins, key, str_of(location));
+            free(location);
+        }
+    }
+}
+
 static void read_tree(json_t *tree, const char *dir, struct report *r, struct resource_file *ret)
 {
     struct top_level top;
@@ -200,7 +235,7 @@ static void read_tree(json_t *tree, const char *dir, struct report *r, struct re
     top_level_finish(&top);
 }
 
-static enum err_code load(const char *path, bool is_for_bundling, struct report *r,
+static enum err_code load(const char *path, enum purpose purpose, struct report *r,
                           struct resource_file *ret, struct err *e)
 {
     struct buf text;
@@ -215,6 +250,14 @@ static enum err_code load(const char *path, bool is_for_bundling, struct report 
     buf_finish(&text);
     if (rc != ERR_OK)
         return rc;
+    ret->is_data = purpose == FOR_APPLY_UNLESS_DATA && is_data(path, tree);
+    if (ret->is_data) {
+        model_problems_finish(&r->problems); /* its strings have no variables */
+        value_lines_destroy(lines);
+        json_decref(tree);
+        return ERR_OK;
+    }
+    const bool is_for_bundling = purpose == FOR_BUNDLING;
     char *dir = file_directory(path);
     r->lines = lines;
     key_names_normalize_one(tree, "proxy", r);
@@ -238,6 +281,8 @@ static enum err_code load(const char *path, bool is_for_bundling, struct report 
     ret->origins = json_object();
     origins_append(ret->origins, origins, initial);
     json_decref(origins);
+    if (!is_for_bundling && lines != NULL)
+        locate_entries(ret->lists, initial, r, ret->origins);
     r->lines = NULL;
     value_lines_destroy(lines);
     json_decref(tree);
@@ -256,13 +301,13 @@ static void add_translated_files(struct resource_file *f, const char *path)
     }
 }
 
-static enum err_code load_file(const char *path, bool is_for_bundling, struct resource_file *ret,
+static enum err_code load_file(const char *path, enum purpose purpose, struct resource_file *ret,
                                struct config_warnings *warnings, struct model_problems *problems,
                                struct err *e)
 {
     *ret = (struct resource_file){.variables = json_object()};
     struct report r = {.file = path, .is_applied = true, .variables = ret->variables};
-    const enum err_code rc = load(path, is_for_bundling, &r, ret, e);
+    const enum err_code rc = load(path, purpose, &r, ret, e);
     if (rc != ERR_OK && r.problems.n == 0)
         model_problems_add(&r.problems, "", "%s", e->msg);
     ret->inputs = r.users_files != NULL ? r.users_files : json_array();
@@ -277,14 +322,21 @@ enum err_code resource_file_load(const char *path, struct resource_file *ret,
                                  struct config_warnings *warnings, struct model_problems *problems,
                                  struct err *e)
 {
-    return load_file(path, false, ret, warnings, problems, e);
+    return load_file(path, FOR_APPLY, ret, warnings, problems, e);
+}
+
+enum err_code resource_file_load_unless_data(const char *path, struct resource_file *ret,
+                                             struct config_warnings *warnings,
+                                             struct model_problems *problems, struct err *e)
+{
+    return load_file(path, FOR_APPLY_UNLESS_DATA, ret, warnings, problems, e);
 }
 
 enum err_code resource_file_load_untagged(const char *path, struct resource_file *ret,
                                           struct config_warnings *warnings,
                                           struct model_problems *problems, struct err *e)
 {
-    return load_file(path, true, ret, warnings, problems, e);
+    return load_file(path, FOR_BUNDLING, ret, warnings, problems, e);
 }
 
 void resource_file_finish(struct resource_file *f)

@@ -15,12 +15,13 @@ struct resource_file {
     json_t *lists;
     json_t *set;       /* the name of the set that owns the resources, or NULL */
     bool exact;        /* the file asks for an exact apply */
+    bool is_data;      /* it was skipped, so the other members are empty */
     json_t *sources;   /* per module, in order: the path of its source file, or null */
     json_t *folders;   /* per module, in order: {folder} of this file, and {esbuild} of a Worker */
     json_t *variables; /* {name: value} of the environment variables that were substituted */
     json_t *sites;     /* the addresses of struct sites, or NULL */
     json_t *expansion; /* the document of struct sites; NULL: the file has no sites */
-    json_t *origins;   /* of the entries of lists that sites expand into (config/file/origins.h) */
+    json_t *origins; /* of the entries of lists, and the fields of sites (config/file/origins.h) */
 
     json_t *module_env;  /* proxy.module_env as written, or NULL */
     json_t *inputs;      /* the paths of the other files and folders that it depends on */
@@ -34,7 +35,14 @@ enum err_code resource_file_load(const char *path, struct resource_file *ret,
                                  struct config_warnings *warnings, struct model_problems *problems,
                                  struct err *e) __attribute__((warn_unused_result));
 
-/* The same without the late tags of modules. Their entries are then those that the server reads.
+/* The same, but it skips a JSON object without any key of ours, such as the data that a module
+ * imports. */
+enum err_code resource_file_load_unless_data(const char *path, struct resource_file *ret,
+                                             struct config_warnings *warnings,
+                                             struct model_problems *problems, struct err *e)
+    __attribute__((warn_unused_result));
+
+/* Like resource_file_load(), without the late tags of modules. Their entries are then those that the server reads.
  * It serves bundling only: there is no expansion, and a file without modules has no lists. */
 enum err_code resource_file_load_untagged(const char *path, struct resource_file *ret,
                                           struct config_warnings *warnings,

@@ -22,11 +22,9 @@ static json_t *locate_routes(const json_t *routes, const struct report *r)
         char path[32];
         json_t *route = json_array_get(routes, i);
         (void)snprintf(path, sizeof(path), "routes[%zu]", i);
-        char *location = report_location(r, path);
-        const char *end = strstr(location, ": ");
+        char *location = report_join(r->file, report_line(r, path), "");
         origins_add_route(lines, json_text_str(fields_member(route, "namespace")),
-                          json_text_str(fields_member(route, "name")),
-                          (struct str){location, end != NULL ? (size_t)(end - location) : 0});
+                          json_text_str(fields_member(route, "name")), str_of(location));
         free(location);
     }
     return lines;
@@ -39,7 +37,7 @@ struct sites sites_file_expand(json_t *tree, const char *path, struct report *r)
     struct sites s = sites_expand(tree, real != NULL ? real : dir, file_tree_substitute, r);
     if (real == NULL && s.document != NULL)
         report_problem(r, "sites", "cannot find the directory of the file");
-    s.given = json_incref(fields_member(tree, "sites"));
+    s.given = json_copy(tree);
     const bool has_dirs = fields_member(fields_member(tree, "proxy"), "static_dirs") != NULL;
     if (r->is_applied)
         sites_add_late_tags(tree, &s);
@@ -81,7 +79,7 @@ json_t *sites_file_finish_packed(struct sites *s, struct report *r)
     if (s->origins != NULL) {
         if (s->lines == NULL)
             s->lines = json_object();
-        origins_pack(s->lines, s->origins, r->file, line_of, r);
+        origins_pack(s->lines, s->origins, line_of, r);
         (void)json_object_clear(s->origins);
         json_put_shared(s->lines, SITES_LATE_TAGS, s->late_tags);
         if (json_object_size(s->file_tags) > 0)

@@ -70,6 +70,11 @@ static const char *similar_key(const char *key)
     return s.best != NULL ? s.best : resources_similar_list(str_of(key));
 }
 
+bool top_level_claims(const char *key)
+{
+    return is_named(key, "set") || is_named(key, "exact") || similar_key(key) != NULL;
+}
+
 void top_level_read(struct top_level *t, json_t *tree, struct report *r)
 {
     const char *key = NULL;
@@ -103,12 +108,10 @@ void top_level_finish(struct top_level *t)
 
 json_t *top_level_locate(json_t *tree, const struct report *r)
 {
-    json_t *locations = json_array();
+    json_t *locations = json_object();
     json_each_member (key, value, tree) {
-        char *location = is_list(key) ? report_location(r, key) : NULL;
-        if (location != NULL)
-            json_push(locations, json_text_string(str_of(location)));
-        free(location);
+        if (is_list(key))
+            json_put_int(locations, key, report_line(r, key));
     }
     return locations;
 }

@@ -13,36 +13,6 @@ static const char *const OUTCOMES[] = {[RELOAD_RESULT_LOST] = "lost",
                                        [RELOAD_RESULT_UNCHANGED] = "unchanged",
                                        [RELOAD_RESULT_RELOADED] = "reloaded"};
 
-/* location is "FILE:LINE: KEY", where each part may be missing. */
-static void add_location(json_t *problem, struct str location, struct str file)
-{
-    uint64_t line = 0;
-    if (file.len > 0 && str_starts(location, file)) {
-        json_put_str(problem, "file", file);
-        location = str_skip(location, file.len);
-        const size_t end = location.len > 0 ? str_index(location, ':', 1) : 0;
-        if (end > 0 && str_to_u64(str_slice(location, 1, end), INT32_MAX, &line)) {
-            json_put_int(problem, "line", (json_int_t)line);
-            location = str_skip(location, end);
-        }
-        location = str_starts(location, STR(": ")) ? str_skip(location, 2) : STR("");
-    }
-    if (location.len > 0)
-        json_put_str(problem, "key", location);
-}
-
-json_t *reload_result_problem(const struct model_problem *p, const char *file)
-{
-    struct buf text;
-    buf_init(&text, SIZE_MAX / 4);
-    (void)!buf_addf(&text, "%s%s%s", p->path, p->path[0] != '\0' ? ": " : "", p->text);
-    json_t *problem = json_pack("{s:s, s:o}", "code", model_problems_code_name(p->code), "message",
-                                json_text_string(buf_str(&text)));
-    buf_finish(&text);
-    add_location(problem, str_of(p->path), str_of(file));
-    return problem;
-}
-
 static json_t *failure(struct str message)
 {
     return json_pack("{s:s, s:o}", "code", "failed", "message", json_text_string(message));

@@ -7,15 +7,13 @@
  *   notInEffect   texts: what still differs from the file
  *   changes       [{kind, message}]: what was deleted, removed or restored
  *   warnings      texts, also for notInEffect and changes
- *   problems      [{code, message}], with file, line and key if they are known. One in a module's source
+ *   problems      as from report_json() in config/file/report.h. One in a module's source
  *                 has source: {module, line, column, message}, where module is an index in the file
  *   ready         only of a start: {port, adminPort}, and perhaps tlsPort and caFile */
 #ifndef CONFIG_FILE_RELOAD_RELOAD_RESULT_H
 #define CONFIG_FILE_RELOAD_RELOAD_RESULT_H
 
 #include <jansson.h>
-
-#include "config/model/model.h"
 
 enum reload_result_outcome {
     RELOAD_RESULT_LOST, /* there is no result */
@@ -26,11 +24,6 @@ enum reload_result_outcome {
 
 /* The value of the field "event" in the log line after which a start has its result. */
 #define RELOAD_RESULT_READY_EVENT "ready"
-
-/* Returns an item of "problems". p->path is a location (config/file/report.h) in file, which may be
- * NULL. */
-json_t *reload_result_problem(const struct model_problem *p, const char *file)
-    __attribute__((warn_unused_result));
 
 /* Adds an item to a list of the result, or sets "ready". Takes ownership of item. */
 void reload_result_add(const char *list, json_t *item);

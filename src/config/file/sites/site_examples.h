@@ -13,6 +13,9 @@ struct site_examples_row {
     const char *note;    /* precedes the lines; with a final comma, in the same clause */
     /* Separated by spaces, and matched in any spelling. "a.b" is b as a key or value within a. */
     const char *words;
+    const char
+        *takes; /* the settings that get the guess's values (config/file/sites/site_values.h) */
+    const char *off; /* the whole hint for a guess that turns the feature off */
 };
 
 /* Returns the first key of the row's line, or an empty string. */

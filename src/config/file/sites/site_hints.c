@@ -10,6 +10,7 @@
 #include "config/file/sites/site_block.h"
 #include "config/file/sites/site_examples.h"
 #include "config/file/sites/site_shapes.h"
+#include "config/file/sites/site_values.h"
 #include "config/model/fields/fields.h"
 #include "config/model/fields/scalar.h"
 #include "config/model/policies/policies.h"
@@ -27,6 +28,7 @@ struct subject {
     enum level level;
     bool in_policies;
     struct str key;   /* as in the file */
+    json_t *whole;    /* its value; or NULL */
     struct str inner; /* the rest of the location: ".basic.admin" */
     json_t *value;    /* of the innermost key of the location that the file has; or NULL */
     struct str last;  /* that key */
@@ -90,6 +92,7 @@ static struct subject find_subject(json_t *sites, struct str path)
         return (struct subject){
             .level = s.level, .key = str_skip(path, 1), .last = str_skip(path, 1)};
     s.inner = path;
+    s.whole = s.value;
     for (struct str key = s.key; key.len > 0; key = descend(&s.value, &path))
         s.last = key;
     return s;
@@ -172,50 +175,76 @@ static const char *where_to_write(const struct subject *s, const struct site_exa
     return s->in_policies ? "outside policies, " : "";
 }
 
-/* Returns true for an integer with one of the units, such as 30s. */
-static bool is_amount(struct str text, struct str units)
+static bool is_off(const json_t *value)
 {
-    size_t digits = 0;
-    while (digits < text.len && text.p[digits] >= '0' && text.p[digits] <= '9')
-        digits++;
-    return digits > 0 && digits < text.len && str_has_item(units, str_skip(text, digits));
+    return json_is_false(value) || str_has_item(STR("off, no, none"), json_text_str(value));
 }
 
-/* Returns the user's duration or size if example is one too; otherwise example. */
-static struct str keep_amount(struct str example, const json_t *given)
+/* Returns true if the guess only asks for the feature, or is the word that has selected its row. */
+static bool has_no_values(const struct subject *s, const struct site_examples_row *row)
 {
-    static const char *const units[] = {"ms, s, m, h", "KB, MB, GB"};
-    for (size_t i = 0; i < ARRAY_LEN(units); i++) {
-        if (is_amount(example, str_of(units[i])) &&
-            is_amount(json_text_str(given), str_of(units[i])))
-            return json_text_str(given);
-    }
-    return example;
+    const struct str text = json_text_str(s->whole);
+    return s->whole == NULL || json_is_null(s->whole) || json_is_boolean(s->whole) ||
+           (json_is_object(s->whole) && json_object_size(s->whole) == 0) ||
+           str_has_item(STR("on, yes, off, no"), text) ||
+           (text.len > 0 && row != site_examples_find(s->key) &&
+            row == site_examples_find_within(s->key, text));
+}
+
+/* Returns true if the key is the row's setting, so that its value is what is wrong. */
+static bool is_own(const struct subject *s, const struct site_examples_row *row)
+{
+    struct str name = {0};
+    (void)site_block_owner_of(s->key, true, &name);
+    return s->level != AT_TOP && name.len > 0 && str_eq(name, site_examples_setting(row));
+}
+
+/* Says "write LINES" with the values of the guess, or else that those of the example are not its own.
+ * takes is as in the row, or NULL. */
+static void say_lines(char **message, const struct subject *s, const struct site_examples_row *row,
+                      const char *where, const char *lines, const char *takes)
+{
+    bool is_whole = has_no_values(s, row);
+    char *filled =
+        is_whole ? mem_strdup(lines) : site_values_fill(lines, takes, s->key, s->whole, &is_whole);
+    /* A note in the same clause already introduces an example. */
+    is_whole = is_whole || str_ends(str_of(row->note), STR(","));
+    const struct str key = is_own(s, row) ? s->key : STR(""); /* in the user's spelling */
+    say(message, "%s%swrite %.*s%s", where, is_whole ? "" : "with your own values, ", STR_ARG(key),
+        filled + (key.len > 0 ? strcspn(filled, ":") : 0));
+    free(filled);
+}
+
+/* A wrong value of the setting itself is worth keeping only if it has another form than the line. */
+static bool has_other_form(const struct subject *s)
+{
+    const struct str text = json_text_str(s->whole);
+    const size_t slash = str_index(text, '/', 0);
+    if (fields_is_spelling("rateLimit", s->key))
+        return slash + 1 >= text.len || text.p[slash + 1] > '9';
+    return fields_is_spelling("upstream", s->key)
+               ? json_is_integer(s->whole)
+               : fields_is_spelling("redirect", s->key) && fields_member(s->whole, "code") != NULL;
 }
 
 /* Returns false if row is NULL. */
 static bool say_example(char **message, const struct subject *s,
                         const struct site_examples_row *row)
 {
-    const struct str setting = site_examples_setting(row);
-    struct str name = {0};
     if (row == NULL)
         return false;
-    (void)site_block_owner_of(s->key, true, &name);
     if (row->note != NULL)
         say(message, "%s", row->note);
     if (row->line != NULL) {
-        /* The setting's own value is the one that is wrong. */
-        const bool is_own = str_eq(name, setting);
-        const struct str value = keep_amount(
-            str_skip(str_of(row->line), setting.len + strlen(": ")), is_own ? NULL : s->value);
-        say(message, "%swrite %.*s: %.*s", where_to_write(s, row),
-            STR_ARG(is_own ? s->key : setting), STR_ARG(value));
+        say_lines(message, s, row, where_to_write(s, row), row->line,
+                  !is_own(s, row) || has_other_form(s) ? row->takes : NULL);
     }
     if (row->address != NULL)
-        say(message, "below sites, write %s", row->address);
-    if (row->top != NULL)
+        say_lines(message, s, row, "below sites, ", row->address, NULL);
+    if (row->top != NULL && row->line != NULL)
         say(message, "at the top level, write %s", row->top);
+    else if (row->top != NULL)
+        say_lines(message, s, row, "at the top level, ", row->top, row->takes);
     return true;
 }
 
@@ -291,19 +320,31 @@ static bool say_off(char **message, const struct subject *s)
 {
     const struct site_examples_row *row = find_example(s);
     const struct str setting = site_examples_setting(row);
-    if (row == NULL || row != site_examples_find(s->key) || s->inner.len > 0 ||
-        (!json_is_false(s->value) && !str_has_item(STR("off, no, none"), json_text_str(s->value))))
+    const bool is_wrapped = json_object_size(s->value) == 1 &&
+                            is_off(json_object_iter_value(json_object_iter(s->value)));
+    const bool is_of_key = row == site_examples_find(s->key);
+    if (row == NULL || s->inner.len > 0 || !(is_wrapped || (is_of_key && is_off(s->value))))
         return false;
-    if (row->line == NULL) {
-        say(message, "turning that off in a site is not supported");
-        return true;
-    }
     const bool takes_false =
         site_block_owner_of(setting, true, NULL) == SITE_BLOCK_POLICY ||
         str_has_item(STR("rateLimit, redirectHttps, stripPath, guard"), setting);
-    if (takes_false)
-        say(message, "to turn that off, write %.*s: false", STR_ARG(setting));
-    return takes_false;
+    /* {enabled: false} is about the feature, and {listings: false} about a part of it. */
+    if (is_wrapped && fields_member(s->value, "enabled") == NULL) {
+        if (is_of_key || row->line == NULL)
+            return false;
+        say(message, "that is off unless you set it: remove the key");
+    } else if (row->off != NULL) {
+        say(message, "%s", row->off);
+    } else if (row->line == NULL) {
+        say(message, "turning that off %sis not supported",
+            s->level != AT_TOP ? "in a site " : "there ");
+    } else if (takes_false) {
+        say(message, "to turn that off, %swrite %.*s: false", where_to_write(s, row),
+            STR_ARG(setting));
+    } else {
+        say(message, "that is off unless you set it: remove the key");
+    }
+    return true;
 }
 
 static void explain_key(char **message, const struct subject *s)
@@ -314,13 +355,17 @@ static void explain_key(char **message, const struct subject *s)
     const char *name = suggest(s->key);
     const struct site_examples_row *similar = site_examples_find_similar(s->key);
     if (str_starts_nocase(s->key, STR("x-"))) {
-        (void)say_example(message, s, site_examples_find(STR("headers")));
+        json_auto_t *header = json_pack("{s%:O?}", s->key.p, s->key.len, s->whole);
+        const struct subject as_map = {s->level, s->in_policies, s->key, .whole = header};
+        (void)say_example(message, &as_map, site_examples_find(STR("headers")));
     } else if (name != NULL) {
         say(message, "did you mean %s?", name);
-        (void)say_example(message, s, site_examples_find(str_of(name)));
+        if (!is_off(s->value))
+            (void)say_example(message, s, site_examples_find(str_of(name)));
     } else if (similar != NULL && similar->line != NULL) {
         say(message, "did you mean %.*s?", STR_ARG(site_examples_setting(similar)));
-        (void)say_example(message, s, similar);
+        if (!is_off(s->value))
+            (void)say_example(message, s, similar);
     } else if (!say_example(message, s, similar)) {
         say(message, "expected a path that starts with /, or a setting such as upstream, folder, "
                      "auth, headers or rateLimit: see \"Common settings\" in the manual");
@@ -360,6 +405,8 @@ static void explain_value(struct model_problem *p, const struct subject *s)
     add_site_values(p, s);
     if (is_nested && p->cause == MODEL_CAUSE_NO_STRING && lacks_quotes(s->value)) {
         say(&p->text, "put it in quotes");
+    } else if (!is_nested && json_is_false(s->value) && p->cause != MODEL_CAUSE_OTHER) {
+        (void)say_off(&p->text, s);
     } else if (row != NULL && p->cause != MODEL_CAUSE_OTHER) {
         /* An example that lacks the wrong field does not help with it. */
         if (!is_nested || str_contains(str_of(row->line), s->last) ||
@@ -370,17 +417,20 @@ static void explain_value(struct model_problem *p, const struct subject *s)
 }
 
 /* Explains an unknown key at the top level, or directly below "proxy". */
-static void explain_stray(char **message, struct str path, bool is_typo)
+static void explain_stray(char **message, json_t *file, struct str path, bool is_typo)
 {
     const bool in_proxy = str_starts(path, STR("proxy."));
-    const struct subject s = {.level = AT_TOP,
-                              .key = in_proxy ? str_skip(path, strlen("proxy.")) : path};
-    const struct site_examples_row *row = site_examples_find(s.key);
+    const struct str key = in_proxy ? str_skip(path, strlen("proxy.")) : path;
+    json_t *value =
+        json_object_getn(in_proxy ? fields_member(file, "proxy") : file, key.p, key.len);
+    const struct subject s = {.level = AT_TOP, .key = key, .whole = value, .value = value};
+    const struct site_examples_row *row = find_example(&s);
     if ((is_typo && (in_proxy || !is_setting(s.key))) || str_contains(s.key, STR(".")))
         return;
     if (row == NULL && is_setting(s.key))
         say(message, "sites have that setting: move it below a host");
-    else if ((row != NULL && row->address == NULL) || !say_server_key(message, s.key))
+    else if (((row != NULL && row->address == NULL) || !say_server_key(message, s.key)) &&
+             !say_off(message, &s))
         (void)say_example(message, &s, row);
 }
 
@@ -398,8 +448,9 @@ static void hide_credential(struct model_problem *p, const struct subject *s)
         p->path[s->inner.p + strcspn(s->inner.p, ": =") - p->path] = '\0';
 }
 
-void site_hints_add(json_t *sites, struct report *r)
+void site_hints_add(json_t *file, struct report *r)
 {
+    json_t *sites = fields_member(file, "sites");
     for (size_t i = 0; i < r->problems.n; i++) {
         struct model_problem *p = &r->problems.v[i];
         const size_t key_at = r->parts[i].key_at;
@@ -412,7 +463,7 @@ void site_hints_add(json_t *sites, struct report *r)
                 explain_value(p, &s);
             hide_credential(p, &s);
         } else if (path.len > 0 && p->code == REPORT_UNKNOWN_KEY) {
-            explain_stray(&p->text, path, p->cause == MODEL_CAUSE_TYPO);
+            explain_stray(&p->text, file, path, p->cause == MODEL_CAUSE_TYPO);
         }
     }
 }

@@ -1,5 +1,5 @@
-/* Site hints: add the line to write to errors about unknown keys and wrong values. A hint keeps
- * a duration or a size. It quotes no other value of the file, which may be a password. */
+/* Site hints: add the line to write to errors about unknown keys and wrong values. The line has the
+ * user's values (config/file/sites/site_values.h), or the hint says that it does not. */
 #ifndef CONFIG_FILE_SITES_SITE_HINTS_H
 #define CONFIG_FILE_SITES_SITE_HINTS_H
 
@@ -10,7 +10,7 @@
 void site_hints_report_unknown(const char *key, const char *instead, const char *place,
                                struct report *r);
 
-/* Adds the hints to a complete report. sites is that key of the file, or NULL. */
-void site_hints_add(json_t *sites, struct report *r);
+/* Adds the hints to a complete report. file has the top-level keys as written, or is NULL. */
+void site_hints_add(json_t *file, struct report *r);
 
 #endif

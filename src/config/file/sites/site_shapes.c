@@ -1,9 +1,12 @@
 #include "config/file/sites/site_shapes.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "config/file/sites/site_block.h"
+#include "config/file/sites/site_values.h"
 #include "core/base/buf.h"
+#include "core/base/mem.h"
 #include "core/codec/json/json.h"
 
 enum { STATUS_MIN = 200, STATUS_MAX = 599, GLOB_MAX = 256 };
@@ -54,14 +57,19 @@ static int status_of(const json_t *value)
 bool site_shapes_report_value(const json_t *value, const char *place, struct report *r)
 {
     const int status = status_of(value);
-    if (status / 100 == 3) {
-        report_problem(
-            r, place, "a status is not a target: write {redirect: {to: /new, status: %d}}", status);
-    } else if (status != 0) {
-        report_problem(r, place, "a status is not a target: write {respond: %d}", status);
+    if (status != 0) {
+        bool is_whole = false;
+        char *example = mem_printf(
+            status / 100 == 3 ? "redirect: {to: /new, status: %d}" : "respond: %d", status);
+        char *line =
+            site_values_fill(example, "response", STR(""), json_text_unconst(value), &is_whole);
+        report_problem(r, place, "a status is not a target: %swrite {%s}",
+                       is_whole ? "" : "with your own values, ", line);
+        free(line);
+        free(example);
     } else if (json_is_object(json_array_get(value, 0))) {
         report_problem(r, place,
-                       "expected a map, got a list: remove the dashes, and write upstream: "
+                       "expected a map, got a list: remove the dashes, as in upstream: "
                        "localhost:3000");
     } else {
         return false;

@@ -13,7 +13,7 @@
 struct sites {
     /* {"proxy": {...}, "domains": [...], ...}, with only the keys of "proxy" that the file lacks */
     json_t *document;
-    json_t *given;     /* the file's "sites", which its loader adds; or NULL */
+    json_t *given;     /* the file's keys as written, which its loader adds; or NULL */
     json_t *origins;   /* config/file/origins.h; each place is a path in the file */
     json_t *lines;     /* those of all routes of the file, which its loader adds; or NULL */
     json_t *addresses; /* [{"host" or "" for any, "tls", "port" or 0 for that of "proxy"}, ...] */

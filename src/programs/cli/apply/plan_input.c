@@ -6,7 +6,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "config/file/keys/key_names.h"
 #include "config/file/load/resource_file.h"
 #include "config/file/origins.h"
 #include "config/file/wrangler_file.h"
@@ -73,13 +72,16 @@ static void note_settings(const char *path, const json_t *proxy)
     }
 }
 
-static enum exit_status read_file(struct plan_input *in, const char *path)
+/* may_be_data: it is in the folder of an npm project. */
+static enum exit_status read_file(struct plan_input *in, const char *path, bool may_be_data)
 {
     struct resource_file f = {0};
     struct config_warnings warnings = {0};
     struct model_problems problems = {0};
     struct err e = {0};
-    const bool ok = resource_file_load(path, &f, &warnings, &problems, &e) == ERR_OK;
+    const bool ok =
+        (may_be_data ? resource_file_load_unless_data(path, &f, &warnings, &problems, &e)
+                     : resource_file_load(path, &f, &warnings, &problems, &e)) == ERR_OK;
     for (size_t i = 0; i < warnings.n; i++) {
         plan_credentials_mask(warnings.v[i].text, f.variables);
         diag_note("warning: %s", warnings.v[i].text);
@@ -87,7 +89,9 @@ static enum exit_status read_file(struct plan_input *in, const char *path)
     for (size_t i = 0; i < problems.n; i++)
         plan_credentials_mask(problems.v[i].text, f.variables);
     print_problems(&problems);
-    if (ok) {
+    if (f.is_data) {
+        diag_note("%s is skipped: it lists no resources", path);
+    } else if (ok) {
         origins_append(in->origins, f.origins, in->body);
         note_settings(path, json_object_get(f.expansion, "proxy"));
         add_lists(in, f.lists);
@@ -122,25 +126,6 @@ static bool is_resource_file(const char *name)
            str_ends(text, STR(".json"));
 }
 
-static bool is_resource_key(const char *key)
-{
-    const struct str name = str_of(key);
-    enum model_kind kind = MODEL_ROUTE;
-    return key_names_is_setting(key) || str_has_item(STR("sites, set, exact"), name) ||
-           (str_ends(name, STR("s")) &&
-            model_kind_parse_all(str_slice(name, 0, name.len - 1), &kind));
-}
-
-/* Returns true for a JSON object without any key of ours, such as the data that a module imports. */
-static bool is_foreign_json(const char *path)
-{
-    json_auto_t *tree = str_ends(str_of(path), STR(".json")) ? json_load_file(path, 0, NULL) : NULL;
-    bool is_foreign = json_object_size(tree) > 0;
-    json_each_member (key, value, tree)
-        is_foreign = is_foreign && !is_resource_key(key);
-    return is_foreign;
-}
-
 /* NOLINTNEXTLINE(misc-no-recursion): the path length limits the depth */
 static enum exit_status read_folder(struct plan_input *in, const char *folder, bool is_npm)
 {
@@ -154,10 +139,8 @@ static enum exit_status read_folder(struct plan_input *in, const char *folder, b
         const bool exists = file_join(path, folder, entries[i]->d_name) && stat(path, &s) == 0;
         if (status == EXIT_STATUS_OK && exists && S_ISDIR(s.st_mode))
             status = read_folder(in, path, is_npm);
-        else if (is_npm && exists && is_foreign_json(path))
-            diag_note("%s is skipped: it lists no resources", path);
         else if (status == EXIT_STATUS_OK && exists && is_resource_file(path))
-            status = read_file(in, path);
+            status = read_file(in, path, is_npm);
         free(entries[i]);
     }
     free(entries);
@@ -170,7 +153,7 @@ static enum exit_status read_path(struct plan_input *in, const char *path)
     in->path = path;
     in->is_project |= wrangler_file_matches(str_of(path));
     if (stat(path, &s) != 0 || !S_ISDIR(s.st_mode))
-        return read_file(in, path);
+        return read_file(in, path, false);
     const size_t before = in->files;
     const enum exit_status status = read_folder(in, path, false);
     if (status == EXIT_STATUS_OK && in->files == before)

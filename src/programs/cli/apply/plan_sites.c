@@ -92,7 +92,7 @@ static void read_input(const struct job *j)
     json_array_foreach(json_object_get(j->p->body, "routes"), i, each)
     {
         json_put_shared(j->routes, name_key(j->p, each, key), each);
-        (void)snprintf(key, sizeof(key), "routes[%zu]", i);
+        (void)snprintf(key, sizeof(key), "routes[%zu].paths", i); /* only a site has its origin */
         if (json_object_get(j->p->origins, key) == NULL || site_members_tag_of(each) == NULL)
             continue;
         note_site(j, each);

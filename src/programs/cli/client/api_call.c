@@ -100,28 +100,40 @@ void api_call_print_warnings(const json_t *warnings)
     print_new_warnings(warnings, NULL);
 }
 
-static void translate_member(json_t *object, const char *name, const json_t *origins)
+/* The response's "error" sums up its "errors". */
+static void translate_problems(json_t *body, const json_t *origins)
 {
-    char *text = origins_translate(origins, json_text_member(object, name));
-    if (text != NULL)
-        json_put_str(object, name, str_of(text));
-    free(text);
+    const json_t *errors = json_object_get(body, "errors");
+    const size_t n = json_array_size(errors);
+    for (size_t i = 0; i < n; i++) {
+        json_t *error = json_array_get(errors, i);
+        char *place = origins_translate(origins, json_text_member(error, "path"));
+        if (place != NULL)
+            json_put_str(error, "path", str_of(place));
+        if (place != NULL && i == 0) {
+            json_put(body, "error",
+                     json_sprintf(n > 1 ? "%s: %s (and %zu more)" : "%s: %s",
+                                  json_get_text(error, "path"), json_get_text(error, "error"),
+                                  n - 1));
+        }
+        free(place);
+    }
 }
 
 /* Makes the errors and guard gaps in a response name the lines of the user's file. */
 static void translate_errors(json_t *body, const json_t *origins)
 {
-    const json_t *errors = json_object_get(body, "errors");
-    translate_member(body, "error", origins);
-    for (size_t i = 0; i < json_array_size(errors); i++)
-        translate_member(json_array_get(errors, i), "path", origins);
     json_t *warnings = json_object_get(body, "warnings");
-    for (size_t i = 0; i < json_array_size(warnings); i++) {
+    translate_problems(body, origins);
+    json_each (gap, json_object_get(json_object_get(body, "data"), "gaps")) {
         char lines[ORIGINS_LINES_SIZE];
-        const struct str text = json_text_str(json_array_get(warnings, i));
-        if (str_contains(text, STR("(guard gap ")))
-            (void)json_array_set_new(
-                warnings, i, json_sprintf("%s%s", origins_lines(origins, text.p, lines), text.p));
+        const json_t *text = json_object_get(gap, "warning");
+        (void)origins_lines(origins, json_object_get(gap, "routes"), lines);
+        for (size_t i = 0; i < json_array_size(warnings); i++) {
+            if (json_equal(json_array_get(warnings, i), text))
+                (void)json_array_set_new(warnings, i,
+                                         json_sprintf("%s%s", lines, json_string_value(text)));
+        }
     }
 }
 

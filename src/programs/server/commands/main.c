@@ -132,24 +132,21 @@ static int run_child(const char *text)
 }
 
 /* "dgate dev" gets them in its result. */
-static void print_problems(const struct model_problems *problems, const char *flag)
+static void print_problems(const json_t *problems)
 {
-    char *file = config_find(flag);
-    for (size_t i = 0; i < problems->n; i++) {
-        json_t *problem = reload_result_problem(&problems->v[i], file);
+    json_each (problem, problems) {
         if (log_tap_descriptor() < 0)
             (void)fprintf(stderr, "dgate-server: %s\n", json_get_text(problem, "message"));
-        reload_result_add("problems", problem);
+        reload_result_add("problems", json_share(problem));
     }
-    free(file);
 }
 
 static struct config *load_config(const struct invocation *args)
 {
     struct config *c = NULL;
     struct config_warnings warnings = {0};
-    struct model_problems problems = {0};
-    const bool ok = config_file_load(args->file, &c, &warnings, &problems);
+    json_auto_t *problems = json_array();
+    const bool ok = config_file_load(args->file, &c, &warnings, problems);
     struct log_setup setup = {.level = LOG_INFO, .process = "supervisor"};
     if (ok) {
         setup.level = args->strict ? LOG_WARN : c->log_level;
@@ -159,9 +156,8 @@ static struct config *load_config(const struct invocation *args)
     for (size_t i = 0; i < warnings.n; i++)
         log_warn("config", "%s", warnings.v[i].text);
     if (!ok)
-        print_problems(&problems, args->file);
+        print_problems(problems);
     config_warnings_finish(&warnings);
-    model_problems_finish(&problems);
     return c;
 }
 

@@ -142,21 +142,17 @@ static enum err_code merge(struct prepared *p, struct config *wanted, const stru
 static struct prepared prepare(const char *flag, const struct launch *l)
 {
     struct prepared p = {.problems = json_array(), .restart = json_array()};
-    struct model_problems problems = {0};
     struct config *wanted = NULL;
     struct err e = {0};
-    if (config_file_load(flag, &wanted, &p.warnings, &problems) &&
+    if (config_file_load(flag, &wanted, &p.warnings, p.problems) &&
         merge(&p, wanted, l, &e) != ERR_OK) {
-        model_problems_add(&problems, "", "%s", e.msg);
+        json_push(p.problems, config_file_problem(&e));
         config_destroy(p.config);
         p.config = NULL;
         (void)json_array_clear(p.restart);
     }
     if (p.config != NULL)
         config_reload_fit_fd_limit(p.config, l->workers, l->config);
-    for (size_t i = 0; i < problems.n; i++)
-        json_push(p.problems, reload_result_problem(&problems.v[i], l->config->file));
-    model_problems_finish(&problems);
     config_destroy(wanted);
     return p;
 }

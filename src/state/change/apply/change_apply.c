@@ -164,6 +164,8 @@ static void on_changed(void *user, const struct change_result *result)
     }
     if (result->error.code == ERR_OK && a->request.lists == NULL)
         (void)json_object_set_new(a->plan, "hasGuardGap", json_boolean(result->has_guard_gap));
+    if (result->error.code == ERR_OK && json_array_size(result->gaps) > 0)
+        json_put_shared(a->plan, "gaps", result->gaps);
     end(a, &result->error, &result->warnings);
 }
 

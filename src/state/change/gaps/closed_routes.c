@@ -49,7 +49,8 @@ bool closed_routes_check_rewrite(struct gap_check *c, size_t guarded, bool *is_c
                            "or add the tag " RESTRICTIONS_BYPASS_TAG " to route %s",
                            p.request, p.path, wanted->ns, wanted->name,
                            restrictions_describe(lack, what), *is_closed ? ", so it gets 403" : "",
-                           c->route->name);
+                           c->route->name) &&
+           gap_check_name_other(c, wanted->ns, wanted->name);
 }
 
 /* --- the upgrade --- */

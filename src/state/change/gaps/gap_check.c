@@ -16,6 +16,13 @@ bool gap_check_found(struct gap_check *c, const char *field, const char *fmt, ..
     (void)snprintf(c->field, sizeof(c->field), "%s", field);
     (void)vsnprintf(c->text, sizeof(c->text), fmt, args);
     va_end(args);
+    c->other = (struct model_ref){0};
+    return true;
+}
+
+bool gap_check_name_other(struct gap_check *c, const char *ns, const char *route)
+{
+    c->other = (struct model_ref){.kind = MODEL_ROUTE, .ns = str_of(ns), .name = str_of(route)};
     return true;
 }
 
@@ -38,7 +45,8 @@ bool gap_check_found_identity(struct gap_check *c, const char *header, const cha
                            "a client can send its own %s to the upstream, which trusts it from "
                            "%s %s%s%s; add the tag " IDENTITY_HEADERS_DROP "%s",
                            header, route != NULL ? "route" : "namespace", ns,
-                           route != NULL ? "/" : "", route != NULL ? route : "", header);
+                           route != NULL ? "/" : "", route != NULL ? route : "", header) &&
+           gap_check_name_other(c, ns, route);
 }
 
 bool gap_check_forwards(const struct gap_check *c)

@@ -16,11 +16,15 @@ struct gap_check {
 
     char field[64];
     char text[GAP_CHECK_TEXT_SIZE];
+    struct model_ref other; /* a second route that the text names; without a name: none */
 };
 
 /* Records a finding, and returns true. */
 bool gap_check_found(struct gap_check *c, const char *field, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+
+/* Adds the second route to that finding, and returns true. */
+bool gap_check_name_other(struct gap_check *c, const char *ns, const char *route);
 
 /* Returns the settings of a route that has only those of the namespace. */
 struct guard_settings gap_check_namespace(const struct gap_check *c);

@@ -97,9 +97,26 @@ static bool run(struct gap_check *c, struct guard_gaps_finding f, guard_gaps_fn 
         f.field = c->field;
         f.text = text;
         f.gap = g->name;
+        f.other = c->other;
         goes_on = fn(user, &f);
     }
     return goes_on;
+}
+
+static void add_route(json_t *routes, const struct model_ref *ref)
+{
+    if (ref->kind == MODEL_ROUTE && ref->name.len > 0) {
+        json_push(routes, json_pack("{s:o, s:o}", "namespace", json_text_string(ref->ns), "name",
+                                    json_text_string(ref->name)));
+    }
+}
+
+json_t *guard_gaps_routes(const struct guard_gaps_finding *f)
+{
+    json_t *routes = json_array();
+    add_route(routes, &f->subject);
+    add_route(routes, &f->other);
+    return routes;
 }
 
 static struct guard_gaps_finding finding_of(const struct gap_scope_route *r)

@@ -12,9 +12,13 @@ struct guard_gaps_finding {
     struct model_ref subject;
     const char *path; /* as in struct gap_scope_route */
     const char *field;
-    const char *text; /* ends with the name of the gap */
-    const char *gap;  /* that name; NULL for a known mistake */
+    const char *text;       /* ends with the name of the gap */
+    const char *gap;        /* that name; NULL for a known mistake */
+    struct model_ref other; /* a second route that the text names; without a name: none */
 };
+
+/* Returns the routes that a finding is about, as a new [{namespace, name}]. */
+json_t *guard_gaps_routes(const struct guard_gaps_finding *f) __attribute__((warn_unused_result));
 
 /* The finding is valid during the call. Returns false if it wants no more routes checked. */
 typedef bool (*guard_gaps_fn)(void *user, const struct guard_gaps_finding *f);

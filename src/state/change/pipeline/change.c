@@ -142,6 +142,7 @@ static void change_free(struct change *c)
     free(c->set);
     model_problems_finish(&c->result.problems);
     model_problems_finish(&c->result.warnings);
+    json_decref(c->result.gaps);
     json_decref(c->result.stored);
     free(c);
 }
@@ -453,6 +454,7 @@ static void check_view(struct change *c)
         return;
     model_problems_finish(&c->result.warnings);
     c->result.has_guard_gap = false;
+    (void)json_array_clear(c->result.gaps);
     change_check_run(c->view, s->facts, c->parts.v, c->parts.n, &c->result);
     change_trial_check(c->view, c->parts.v, c->parts.n, &c->result);
     change_sockets_check(s->options.unix_sockets, c->parts.v, c->parts.n, &c->result);
@@ -502,7 +504,8 @@ static void on_caught_up(void *user, const struct engine_result *result)
     struct change *c = user;
     model_problems_finish(&c->result.problems);
     json_decref(c->result.stored);
-    c->result = (struct change_result){.warnings = c->result.warnings, .error = result->error};
+    c->result = (struct change_result){
+        .warnings = c->result.warnings, .gaps = c->result.gaps, .error = result->error};
     c->is_current = true;
     if (result->outcome == ENGINE_COMMITTED)
         validate(c);

@@ -246,10 +246,10 @@ static void test_api_changes_are_not_reverted(void **state)
 static void test_invalid_entries(void **state)
 {
     (void)state;
-    static const char *const texts[] = {
-        "proxy.init_resources.namespaces[1].name: ", "proxy.init_resources.services[0].urls[0]: ",
-        "proxy.init_resources.routes[1].paths[0]: "};
-    static const char *const required[] = {"proxy.init_resources.services[0].namespace: "};
+    static const char *const texts[] = {"c.yaml: proxy.init_resources.namespaces[1].name: ",
+                                        "c.yaml: proxy.init_resources.services[0].urls[0]: ",
+                                        "c.yaml: proxy.init_resources.routes[1].paths[0]: "};
+    static const char *const required[] = {"c.yaml: proxy.init_resources.services[0].namespace: "};
     start_rejected("{'namespaces':[{'name':'made'},{'name':''}],"
                    "'services':[{'name':'s','urls':['a']}],"
                    "'routes':[{'name':'q','paths':['/q'],'methods':['GET']},"

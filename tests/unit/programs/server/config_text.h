@@ -21,10 +21,10 @@ static inline void config_text_write(const char *text)
 static inline struct config *config_text_load(void)
 {
     struct config *c = NULL;
-    struct model_problems problems = {0};
-    if (!config_file_load(config_text_file, &c, NULL, &problems))
-        fail_msg("%s", problems.v[0].text);
-    model_problems_finish(&problems);
+    json_t *problems = json_array();
+    if (!config_file_load(config_text_file, &c, NULL, problems))
+        fail_msg("%s", json_string_value(json_object_get(json_array_get(problems, 0), "message")));
+    json_decref(problems);
     return c;
 }
 

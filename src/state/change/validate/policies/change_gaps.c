@@ -9,6 +9,7 @@
 #include "config/model/roles.h"
 #include "config/routing/guard_claim.h"
 #include "config/routing/guard_rewrite.h"
+#include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
 #include "state/change/gaps/gap_claims.h"
 #include "state/change/gaps/gap_target.h"
@@ -56,6 +57,16 @@ struct group {
     size_t n;
 };
 
+static void add_gap(struct change_result *result, const char *path, const char *text,
+                    const struct guard_gaps_finding *f)
+{
+    model_problems_add(&result->warnings, path, "%s", text);
+    if (result->gaps == NULL)
+        result->gaps = json_array();
+    json_push(result->gaps, json_pack("{s:o, s:o}", "warning", json_text_string(str_of(text)),
+                                      "routes", guard_gaps_routes(f)));
+}
+
 static bool warn(struct check *c, const struct guard_gaps_finding *f)
 {
     struct model_problems *warnings = &c->request->result->warnings;
@@ -64,10 +75,12 @@ static bool warn(struct check *c, const struct guard_gaps_finding *f)
     char path[PATH_SIZE];
     model_ref_label(&f->subject, label);
     (void)snprintf(path, sizeof(path), "%s%s%s", base, base[0] != '\0' ? "." : "", f->field);
+    char *text = mem_printf("%s: %s: %s", label, f->field, f->text);
     if (c->warnings < WARNINGS_MAX)
-        model_problems_add(warnings, path, "%s: %s: %s", label, f->field, f->text);
+        add_gap(c->request->result, path, text, f);
     else if (c->warnings == WARNINGS_MAX)
         model_problems_add(warnings, "", "there are more guard gaps; see dgate doctor");
+    free(text);
     return ++c->warnings <= WARNINGS_MAX;
 }
 

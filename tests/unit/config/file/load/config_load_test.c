@@ -589,7 +589,7 @@ static void test_known_mistakes(void **state)
         {"proxy: {init_resources: {route: []}}", "init_resources.route: unknown key; did you mean "
                                                  "routes?"},
         {"storage: {dir: \"$(date)\"}", "storage.dir: $(command) is not run"},
-        {"storage: {path: a}", "write storage: {dir: "},
+        {"storage: {path: a}", "rename it to dir"},
         {"storage: {zzz: a}", "unknown key; storage has type, dir, "},
         {"metrics: {port: 9100}", "health_metrics: true"},
         {"otlp: {endpoint: \"http://a\", headers: {Content-Encoding: gzip}}",
