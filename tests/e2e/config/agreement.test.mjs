@@ -112,6 +112,7 @@ test('a problem has its file, line and code, and the previous file keeps serving
     writeFileSync(join(dir, 'throws.js'), 'const port = {}.db.port;\nexport const requestHandler = () => new Response(port);');
     for (const [text, code, line] of [
         ['sites:', 'invalid_value', 1],
+        ['sites:\n  http://a.localhost: {respond: a}\n  http://a.localhost: {respond: b}', 'invalid_value', 3],
         ['sites:\n  http://a.localhost:\n    redirect: /new/$1', 'invalid_value', 3],
         ['sites:\n  http://a.localhost:\n    module: ./throws.js', 'compile_error', 3],
         ['sites: {}\nroutes:\n  - name: r\n    paths: [/]\n    service: none', 'reference_not_found', 5],
@@ -121,6 +122,31 @@ test('a problem has its file, line and code, and the previous file keeps serving
         assert.deepEqual([status, problems.map((p) => [p.code, p.file, p.line])], [1, [[code, gateway.file, line]]]);
         assert.equal(await answer(), 'first');
     }
+});
+
+test('a problem of init_resources has its file, line and key', async () => {
+    write('sites: {}', { more: ', init_resources: { routes: [\n  { name: r, paths: [/],\n    service: none } ] }' });
+    const { problems } = await agree('init_resources');
+    assert.deepEqual(problems.map((p) => [p.file, p.line, p.key]), [[gateway.file, 6, 'proxy.init_resources.routes[0].service']]);
+});
+
+test('a reload fails while the port of a site is in use', async () => {
+    const other = createServer();
+    await once(other.listen(0, '127.0.0.1'), 'listening');
+    const { port } = other.address();
+    const site = `sites:\n  http://a.localhost:${port}: {respond: a}`;
+    try {
+        // The second reload changes nothing, and the third replaces the control process.
+        for (const more of ['', '', ', access_log: text']) {
+            write(site, { more });
+            const { status, notInEffect } = await reload();
+            assert.equal(status, 1, more);
+            assert.match(notInEffect.join(), new RegExp(`^listener http-${port}: port ${port} is not open: .*in use$`));
+        }
+    } finally {
+        await new Promise((done) => other.close(done));
+    }
+    assert.equal((await reload()).status, 0);
 });
 
 test('what the machine lacks is rejected by all three', async () => {

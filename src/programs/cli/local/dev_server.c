@@ -160,7 +160,7 @@ bool dev_server_start(struct dev_server *s)
 {
     struct pollfd interrupt = {.fd = s->interrupt, .events = POLLIN};
     const int tap = log_tap_create();
-    s->needs_restart = false;
+    s->needs_restart = s->is_partial = false;
     s->held = json_array();
     const bool has_spawned = spawn(s, tap);
     while (has_spawned && s->pid != 0 && !s->is_ready && interrupt.revents == 0)
@@ -193,6 +193,7 @@ enum reload_result_outcome dev_server_reload(struct dev_server *s)
         read_output(s);
     print_problems(s, result);
     s->needs_restart = json_array_size(json_object_get(result, "needsRestart")) > 0;
+    s->is_partial = json_array_size(json_object_get(result, "notInEffect")) > 0;
     return reload_result_outcome_of(result);
 }
 

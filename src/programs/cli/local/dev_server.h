@@ -26,6 +26,7 @@ struct dev_server {
     bool has_tls;
     char ca_file[PATH_MAX]; /* of the local CA; "": none */
     bool needs_restart;     /* the last reload could not apply a key */
+    bool is_partial;        /* it has left a part of the file out of effect */
     bool is_ready;
     int output;
     struct buf line; /* incomplete */

@@ -220,7 +220,9 @@ static bool update(struct dev *d, const char *what)
     const bool is_live = outcome == RELOAD_RESULT_RELOADED || outcome == RELOAD_RESULT_UNCHANGED;
     if (is_live)
         print_sites(d);
-    if (is_live)
+    if (is_live && d->server.is_partial)
+        text = "only partly live";
+    else if (is_live)
         text = outcome == RELOAD_RESULT_RELOADED ? "live" : "nothing changed";
     terminal_clock(clock);
     diag_note("%s %s: %s", clock, what, text);

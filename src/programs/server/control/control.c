@@ -63,6 +63,7 @@
 #include "programs/server/control/test_server.h"
 #include "programs/server/control/worker_calls.h"
 #include "programs/server/jobs/file_watch.h"
+#include "programs/server/jobs/listener_ports.h"
 #include "programs/server/library_check.h"
 #include "programs/server/offline/offline_link.h"
 #include "programs/server/offline/offline_mode.h"
@@ -421,6 +422,8 @@ static void become_ready(void *user)
     if (c->cluster != NULL && c->shared == NULL)
         c->init_sweep = init_sweep_create(c->loop, c->cluster, c->engine, c->store);
     job_runner_start(c->jobs, JOB_START_READY, &c->job_env);
+    if (!offline_is_on && atomic_load(&c->scoreboard->is_reloading) != 0)
+        listener_ports_add_to_reload(job_runner_find(c->jobs, &listener_ports_job));
 }
 
 static void warn_of_folders(const struct control *c)

@@ -26,6 +26,7 @@
 #include "programs/server/control/job_runner.h"
 #include "programs/server/control/jobs.h"
 #include "programs/server/jobs/file_watch.h"
+#include "programs/server/jobs/listener_ports.h"
 #include "proxy/setup/change_setup.h"
 #include "script/jsc/jsc_library.h"
 #include "state/etcd/etcd_binary.h"
@@ -136,6 +137,8 @@ void control_reload_end(struct control_reload *r, bool is_applied)
     /* Another node may have stored a listener whose port only this file allows. */
     listener_ports_job.applied(job_runner_find(c->jobs, &listener_ports_job),
                                &(struct engine_applied){.reset = true});
+    if (is_applied)
+        listener_ports_add_to_reload(job_runner_find(c->jobs, &listener_ports_job));
     control_reload_send_settings(r);
     reply(r, is_applied ? RELOAD_CHANNEL_APPLIED : RELOAD_CHANNEL_REJECTED);
 }

@@ -9,6 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "config/file/reload/reload_result.h"
+#include "config/model/fields/fields.h"
 #include "config/model/model_listener.h"
 #include "core/base/container.h"
 #include "core/base/job_failures.h"
@@ -337,6 +339,30 @@ json_t *listener_ports_status(const struct listener_ports *p)
         json_push(rows, row);
     }
     return rows;
+}
+
+static bool is_in_file(const struct config *c, const char *name)
+{
+    json_t *listeners = json_object_get(c->init_resources, "listeners");
+    json_each (listener, listeners) {
+        if (str_eq(json_text_str(fields_member(listener, "name")), str_of(name)))
+            return true;
+    }
+    return false;
+}
+
+void listener_ports_add_to_reload(const struct listener_ports *p)
+{
+    for (size_t i = 0; p != NULL && i < p->table.n; i++) {
+        const struct entry *l = &p->table.v[i];
+        const struct port *port = &p->table.ports.v[l->port];
+        if (port->state != FAILED || !is_in_file(p->config, l->name))
+            continue;
+        json_auto_t *text = json_sprintf("listener %s: port %u is not open: %s", l->name,
+                                         port->number, port->result.error);
+        log_warn("server", "the file is not in effect: %s", json_string_value(text));
+        reload_result_add("notInEffect", json_incref(text));
+    }
 }
 
 /* The job (state/commit/job.h). */

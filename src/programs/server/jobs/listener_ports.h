@@ -11,4 +11,7 @@ struct listener_ports;
  * proxy.enable_http3, rows also have "http3" and "http3Error". p is NULL until the job runs. */
 json_t *listener_ports_status(const struct listener_ports *p);
 
+/* Adds each listener of the file whose port is not open to the result of a running reload. */
+void listener_ports_add_to_reload(const struct listener_ports *p);
+
 #endif
