@@ -37,7 +37,7 @@ void origins_add(json_t *origins, const char *path, const char *place)
 
 static bool is_boundary(struct str text, size_t at)
 {
-    return at == text.len || text.p[at] == '.' || text.p[at] == '[' || text.p[at] == ':';
+    return at >= text.len || text.p[at] == '.' || text.p[at] == '[' || text.p[at] == ':';
 }
 
 /* Returns the length of the part of a key that names the entry. */

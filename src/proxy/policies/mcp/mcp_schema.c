@@ -141,13 +141,14 @@ static void check_routes(const struct policies_route_check *c, const char *path,
         bool has_plain_path = false;
         for (size_t k = 0; route != NULL && k < route->paths.n; k++)
             has_plain_path = has_plain_path || route->paths.v[k][0] != '~';
-        if (route == NULL)
+        if (route == NULL) {
             problem = "is not a route of this namespace; for a tool of an MCP server, write its "
                       "upstream or service beside mcp";
-        else if (json_is_object(json_object_get(route->policies, "mcp")))
+        } else if (json_is_object(json_object_get(route->policies, "mcp"))) {
             problem = "is an MCP route itself";
-        else if (!has_plain_path)
+        } else if (!has_plain_path) {
             problem = "has only regular expressions as paths";
+        }
         if (problem != NULL) {
             (void)err_set(&e, ERR_INVALID, "%s %s", name, problem);
             c->report(c->user, path, e.msg);
