@@ -243,7 +243,7 @@ export class MiddlewareCall {
         }
         for (let inner = active; inner !== this; inner = inner.#outer as MiddlewareCall) {
             inner.#cancel();
-            if (!inner.#return()) return;
+            if (!inner.#return()) return this.hasEnded ? this.leave() : undefined; // an open phase would keep the request until wall
         }
         this.#rejectFirst(endedError());
         this.#phase = Phase.Response;

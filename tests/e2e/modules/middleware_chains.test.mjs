@@ -204,6 +204,19 @@ test('middleware stops waiting for the next one through a promise of another req
     await until('the upstream request is cancelled', () => bench.open.size === 0);
 });
 
+test('after a disconnect, a request ends with the last of its middlewares', async () => {
+    await bench.gateway.module('waiting', middleware(`fetch("${bench.upstreamUrl}/hang").catch(() => {});
+        await new Promise((done) => request.signal.addEventListener("abort", done));
+        return new Response("late");`), { limits: { wall: '5m' } });
+    const path = await bench.route([], { modules: [await bench.module(middleware('return next(request);')), 'waiting'] });
+    const client = new AbortController();
+    const response = fetch(`${bench.gateway.proxyUrl}${path}/file`, { signal: client.signal });
+    await until('the inner middleware waits', () => bench.open.size > 0);
+    client.abort();
+    await assert.rejects(response, { name: 'AbortError' });
+    await until('its fetch is cancelled', () => bench.open.size === 0);
+});
+
 test('a guard of another route is checked before the next middleware', async () => {
     const outer = middleware('request.headers.set("X-Role", "admin"); return next(request);');
     const path = await bench.route([outer, middleware('return new Response("reached");')]);
