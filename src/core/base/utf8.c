@@ -79,14 +79,24 @@ bool utf8_is_valid(struct str s)
     return true;
 }
 
+static uint64_t high_bits(const char *p)
+{
+    uint64_t word = 0;
+    memcpy(&word, p, sizeof(word));
+    return word & UINT64_C(0x8080808080808080);
+}
+
 bool utf8_is_ascii(struct str s)
 {
     size_t i = 0;
-    for (uint64_t word = 0; i + sizeof(word) <= s.len; i += sizeof(word)) {
-        memcpy(&word, s.p + i, sizeof(word));
-        if ((word & UINT64_C(0x8080808080808080)) != 0)
+    for (; i + 32 <= s.len; i += 32) {
+        const char *p = s.p + i;
+        if ((high_bits(p) | high_bits(p + 8) | high_bits(p + 16) | high_bits(p + 24)) != 0)
             return false;
     }
+    for (; i + 8 <= s.len; i += 8)
+        if (high_bits(s.p + i) != 0)
+            return false;
     for (; i < s.len; i++)
         if ((unsigned char)s.p[i] >= 0x80)
             return false;

@@ -1,24 +1,20 @@
 #include "core/codec/hex.h"
 
-#include <assert.h>
 #include <string.h>
 
 #include "core/codec/char_class.h"
 
-static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "requires a little-endian CPU");
+typedef uint8_t block __attribute__((vector_size(16)));
+typedef int8_t signed_block __attribute__((vector_size(16)));
+typedef uint64_t word_pair __attribute__((vector_size(16)));
 
-/* Encodes four bytes in parallel by spreading their nibbles over eight bytes. 39 is the distance
- * from '9' + 1 to 'a'. */
-static void encode_four_bytes(char *out, const char *bytes)
+/* Encodes them in parallel. 39 is the distance from '9' + 1 to 'a'. */
+static void encode_eight_bytes(char *out, const char *bytes)
 {
-    const uint64_t ones = UINT64_MAX / 255;
-    uint32_t four = 0;
-    memcpy(&four, bytes, sizeof(four));
-    uint64_t x = (four | (uint64_t)four << 16) & 0x0000FFFF0000FFFFU;
-    x = (x | x << 8) & 0x00FF00FF00FF00FFU;
-    x = (x >> 4 & 0x000F000F000F000FU) | (x & 0x000F000F000F000FU) << 8;
-    const uint64_t letters = (x + ones * 6) >> 4 & ones;
-    x += ones * '0' + letters * 39;
+    const block b = (block)(word_pair){char_class_load64(bytes), 0};
+    block x = __builtin_shufflevector(b >> 4, b & 15, 0, 16, 1, 17, 2, 18, 3, 19, 4, 20, 5, 21, 6,
+                                      22, 7, 23);
+    x += '0' + ((block)((signed_block)x > 9) & 39);
     memcpy(out, &x, sizeof(x));
 }
 
@@ -26,9 +22,9 @@ char *hex_encode(char *out, struct str bytes)
 {
     static const char digits[] = "0123456789abcdef";
     size_t i = 0;
-    for (; bytes.len - i >= 4; i += 4) {
-        encode_four_bytes(out, bytes.p + i);
-        out += 8;
+    for (; bytes.len - i >= 8; i += 8) {
+        encode_eight_bytes(out, bytes.p + i);
+        out += 16;
     }
     for (; i < bytes.len; i++) {
         *out++ = digits[(unsigned char)bytes.p[i] >> 4];

@@ -166,8 +166,10 @@ bool http_head_set(struct http_headers *headers, struct arena *a, struct str nam
 {
     if (headers->n == headers->cap && !grow(headers, a))
         return false;
-    (void)http_head_remove(headers, name);
-    return http_head_add(headers, a, name, value);
+    const enum http_header_id id = http_head_header_id(name);
+    (void)remove_named(headers, name, id);
+    headers->v[headers->n++] = (struct http_header){.name = name, .value = value, .id = id};
+    return true;
 }
 
 uint32_t http_head_remove(struct http_headers *headers, struct str name)
@@ -249,9 +251,15 @@ bool http_head_is_token(struct str s)
     return s.len > 0 && char_class_all(s.p, s.len, CHAR_CLASS_TOKEN);
 }
 
+static bool is_blank(char c)
+{
+    return c == ' ' || c == '\t';
+}
+
 bool http_head_is_value(struct str s)
 {
-    return char_class_all_value(s.p, s.len) && str_trim(s).len == s.len;
+    const bool is_trimmed = s.len == 0 || (!is_blank(s.p[0]) && !is_blank(s.p[s.len - 1]));
+    return is_trimmed && char_class_all_value(s.p, s.len);
 }
 
 bool http_head_is_managed(enum http_header_id id, bool is_response)

@@ -74,6 +74,13 @@ static void test_is_ascii(void **state)
     assert_true(utf8_is_ascii((struct str){"a\0\x7f", 3}));
     assert_false(utf8_is_ascii(STR("a\x80")));
     assert_false(utf8_is_ascii(STR("\xc3\xa4z")));
+    char text[75] = "";
+    assert_true(utf8_is_ascii((struct str){text, sizeof(text)}));
+    for (size_t i = 0; i < sizeof(text); i++) {
+        text[i] = '\x80';
+        assert_false(utf8_is_ascii((struct str){text, sizeof(text)}));
+        text[i] = 'a';
+    }
 }
 
 static void test_is_valid(void **state)
