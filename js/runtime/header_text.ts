@@ -5,7 +5,6 @@ export type Entry = [name: string, value: string];
 
 const NEWLINE = 10;
 const COLON = 58;
-const UNUSUAL_NAME = /\n[a-z0-9-]*[^a-z0-9:\n-]/;
 
 // Without class fields, for the same reason as RequestState. Each key is a valid name in lower case.
 export class HeaderText {
@@ -14,7 +13,6 @@ export class HeaderText {
     declare private starts: number[] | undefined; // of each header's line, and of the empty line
     declare private initials: number; // a bit for the first character of each of those names, modulo 32
     declare private parsed: Entry[] | undefined;
-    declare private isUnusual: boolean | undefined;
 
     constructor(handle: number, source: string) {
         this.handle = handle;
@@ -22,7 +20,6 @@ export class HeaderText {
         this.starts = undefined;
         this.initials = 0;
         this.parsed = undefined;
-        this.isUnusual = undefined;
     }
 
     private index(): number[] {
@@ -92,6 +89,6 @@ export class HeaderText {
 
     // Returns true if a name has more than letters, digits and dashes (header_spellings.ts).
     hasUnusualName(): boolean {
-        return (this.isUnusual ??= UNUSUAL_NAME.test(this.source));
+        return this.source.charCodeAt(0) !== NEWLINE;
     }
 }

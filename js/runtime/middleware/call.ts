@@ -88,39 +88,52 @@ function isPlainCopy(result: Response, first: Response): boolean {
     return ReceivedBody.untouched(peekContent(result))?.side === Side.Upstream && keepsReceived(result.headers, first.headers, "content-encoding");
 }
 
+// Without class fields, for the same reason as RequestState.
 export class MiddlewareCall {
-    protected readonly state: RequestState = currentRequest(); // its member middleware is the layer that runs
-    protected readonly context: Context;
-    protected readonly module: Loaded;
-    protected readonly request: Request;
-    readonly #outer: MiddlewareCall | undefined;
-    readonly #index: number; // among the layers
-    readonly #shared: Shared;
-    readonly #body: unknown; // the client's; null: none
-    #running: Promise<unknown> | undefined; // the middleware's result
-    #outcome = Outcome.Pending;
-    #result: unknown; // what it has returned or thrown
-    #phase = Phase.Request;
-    #isBodySent = false; // by the host, which has not kept it
-    #isPlain = false; // the first next() has changed only headers, and has no signal
-    #hasFurther = false;
-    #rejection: RejectionArguments | undefined; // of ctx.reject(); it takes the place of the result
-    #first: Resolvers<Response> | undefined; // the next() that waits for its response
+    declare protected readonly state: RequestState; // its member middleware is the layer that runs
+    declare protected readonly context: Context;
+    declare protected readonly module: Loaded;
+    declare protected readonly request: Request;
+    declare private readonly outer: MiddlewareCall | undefined;
+    declare private readonly index: number; // among the layers
+    declare private readonly shared: Shared;
+    declare private readonly body: unknown; // the client's; null: none
+    declare private running: Promise<unknown> | undefined; // the middleware's result
+    declare private outcome: Outcome;
+    declare private result: unknown; // what it has returned or thrown
+    declare private phase: Phase;
+    declare private isBodySent: boolean; // by the host, which has not kept it
+    declare private isPlain: boolean; // the first next() has changed only headers, and has no signal
+    declare private hasFurther: boolean;
+    declare private rejection: RejectionArguments | undefined; // of ctx.reject(); it takes the place of the result
+    declare private first: Resolvers<Response> | undefined; // the next() that waits for its response
 
     constructor(context: Context, module: Loaded, outer: MiddlewareCall | undefined) {
+        const state = currentRequest();
+        const request = outer === undefined ? requestOf(state.handle) : requestWith(state.handle, outer.shared.method, outer.body !== null);
+        this.state = state;
         this.context = context;
         this.module = module;
-        this.request = outer === undefined ? requestOf(this.state.handle) : requestWith(this.state.handle, outer.#shared.method, outer.#body !== null);
-        this.#outer = outer;
-        this.#index = outer === undefined ? 0 : outer.#index + 1;
-        this.#shared = outer === undefined ? { layers: NO_LAYERS, method: this.request.method, phase: undefined, received: undefined, further: undefined, url: undefined, strippedLength: undefined } : outer.#shared;
-        this.#body = peekContent(this.request);
+        this.request = request;
+        this.outer = outer;
+        this.index = outer === undefined ? 0 : outer.index + 1;
+        this.shared = outer?.shared ?? { layers: NO_LAYERS, method: request.method, phase: undefined, received: undefined, further: undefined, url: undefined, strippedLength: undefined };
+        this.body = peekContent(request);
+        this.running = undefined;
+        this.outcome = Outcome.Pending;
+        this.result = undefined;
+        this.phase = Phase.Request;
+        this.isBodySent = false;
+        this.isPlain = false;
+        this.hasFurther = false;
+        this.rejection = undefined;
+        this.first = undefined;
     }
 
     // The request phase. Gives the Response of the layers, or undefined to let the request go on.
     static down(context: Context, layers: readonly Layer[]): unknown {
         const call = (layers[0] as Layer).create(context, undefined);
-        const shared = call.#shared;
+        const shared = call.shared;
         shared.layers = layers;
         const phase = (shared.phase = new HostPhase());
         call.#start();
@@ -131,14 +144,14 @@ export class MiddlewareCall {
     static up(context: Context): unknown {
         const state = currentRequest();
         let call = state.middleware as MiddlewareCall;
-        const shared = call.#shared;
-        if (call.#index > 0 && host.number(state.handle, Num.Layer) < call.#index) {
+        const shared = call.shared;
+        if (call.index > 0 && host.number(state.handle, Num.Layer) < call.index) {
             call = call.#abandon(host.number(state.handle, Num.Layer));
             if (Context.hasRejected(context)) Context.discardResponse(context); // it has become the upstream's
             Context.discardUpstream(context);
             Context.openUpstream(context);
         }
-        while (call.#phase === Phase.Abandoned && call.#return()) call = call.#outer as MiddlewareCall;
+        while (call.phase === Phase.Abandoned && call.#return()) call = call.outer as MiddlewareCall;
         const upstream = context.upstream() as Upstream;
         const response = (shared.received = responseOf(state.handle, shared.url ?? call.request.url, Upstream.contentOf(upstream)));
         const phase = (shared.phase = new HostPhase());
@@ -154,12 +167,12 @@ export class MiddlewareCall {
 
     // The host learns of it with the result, because it may be waiting for the upstream or running an inner layer now.
     reject(rejection: RejectionArguments): void {
-        if (this.#rejection !== undefined || this.hasResult) throw new GatewayError("a response was already sent");
-        this.#rejection = rejection;
+        if (this.rejection !== undefined || this.hasResult) throw new GatewayError("a response was already sent");
+        this.rejection = rejection;
     }
 
     get hasPassedOn(): boolean {
-        return this.#phase !== Phase.Request;
+        return this.phase !== Phase.Request;
     }
 
     protected invoke(ctx: ExecutionContext): unknown {
@@ -179,16 +192,16 @@ export class MiddlewareCall {
 
     // Makes the result of work that of the middleware.
     protected run(work: () => unknown, ctx?: ExecutionContext): void {
-        this.#outcome = Outcome.Pending;
-        this.#running = undefined;
+        this.outcome = Outcome.Pending;
+        this.running = undefined;
         let running: Promise<unknown>;
         try {
             running = Promise.resolve(work());
         } catch (error) {
             running = Promise.reject(error as Error);
         }
-        this.#running = settledUnbound(running, (value) => this.#onSettled(Outcome.Returned, value, ctx), (error) => this.#onSettled(Outcome.Threw, error, ctx));
-        if (this.#phase === Phase.Upstream) this.#descend();
+        this.running = settledUnbound(running, (value) => this.#onSettled(Outcome.Returned, value, ctx), (error) => this.#onSettled(Outcome.Threw, error, ctx));
+        if (this.phase === Phase.Upstream) this.#descend();
     }
 
     #onSettled(outcome: Outcome, result: unknown, ctx: ExecutionContext | undefined): void {
@@ -203,7 +216,7 @@ export class MiddlewareCall {
     }
 
     #mayPassThrough(ctx: ExecutionContext): boolean {
-        const isUntouched = this.#phase === Phase.Request && !this.#hasFurther && !this.request.bodyUsed && !this.hasEnded;
+        const isUntouched = this.phase === Phase.Request && !this.hasFurther && !this.request.bodyUsed && !this.hasEnded;
         return isUntouched && !this.module.isGuard && ExecutionContext.passesThrough(ctx);
     }
 
@@ -213,18 +226,18 @@ export class MiddlewareCall {
     }
 
     #nextLayer(): Layer | undefined {
-        return this.#isPlain ? this.#shared.layers[this.#index + 1] : undefined;
+        return this.isPlain ? this.shared.layers[this.index + 1] : undefined;
     }
 
     // A layer that has timers or fetches of its own must be able to act while the rest runs, so the rest gets its own request.
     #descend(): void {
         const next = this.#nextLayer();
         if (next !== undefined) drain(); // a limit that terminates the next layer would drop this one's promise jobs
-        if (this.#phase !== Phase.Upstream) return;
+        if (this.phase !== Phase.Upstream) return;
         const isShared = next !== undefined && !this.hasResult && !this.hasEnded && !this.state.waiting?.size;
         try {
             if (isShared) void this.request.headers; // they load lazily, and must not show the next layer's changes
-            if (isShared && host.enterLayer(this.state.handle, this.#index + 1)) next.create(this.context, this).#start();
+            if (isShared && host.enterLayer(this.state.handle, this.index + 1)) next.create(this.context, this).#start();
             else this.leave();
         } catch (error) {
             this.fail(error);
@@ -232,26 +245,26 @@ export class MiddlewareCall {
     }
 
     #onResult(outcome: Outcome, result: unknown): void {
-        this.#outcome = outcome;
-        this.#result = result;
-        if (this.#phase === Phase.Abandoned) return;
-        if (this.#phase !== Phase.Upstream) return this.#finish();
+        this.outcome = outcome;
+        this.result = result;
+        if (this.phase === Phase.Abandoned) return;
+        if (this.phase !== Phase.Upstream) return this.#finish();
         const active = this.state.middleware as MiddlewareCall;
-        if (active === this || this.#shared.phase === undefined) {
-            for (let inner = active; inner !== this; inner = inner.#outer as MiddlewareCall) inner.#cancel();
+        if (active === this || this.shared.phase === undefined) {
+            for (let inner = active; inner !== this; inner = inner.outer as MiddlewareCall) inner.#cancel();
             return this.#cancelFirst(endedError());
         }
-        for (let inner = active; inner !== this; inner = inner.#outer as MiddlewareCall) {
+        for (let inner = active; inner !== this; inner = inner.outer as MiddlewareCall) {
             inner.#cancel();
             if (!inner.#return()) return this.hasEnded ? this.leave() : undefined; // an open phase would keep the request until wall
         }
         this.#rejectFirst(endedError());
-        this.#phase = Phase.Response;
+        this.phase = Phase.Response;
         this.#finish();
     }
 
     #stop(): void {
-        this.#phase = Phase.Abandoned;
+        this.phase = Phase.Abandoned;
         this.#rejectFirst(endedError());
     }
 
@@ -265,24 +278,24 @@ export class MiddlewareCall {
 
     // Gives up the layers after the one with that index, and returns that one.
     #abandon(index: number): MiddlewareCall {
-        if (this.#index === index) return (this.state.middleware = this);
+        if (this.index === index) return (this.state.middleware = this);
         this.#stop();
-        return (this.#outer as MiddlewareCall).#abandon(index);
+        return (this.outer as MiddlewareCall).#abandon(index);
     }
 
     // Makes the outer layer the running one. Returns false if a limit has ended this one meanwhile.
     #return(): boolean {
-        if (this.hasEnded || !host.enterLayer(this.state.handle, this.#index - 1)) return false;
-        this.state.middleware = this.#outer;
+        if (this.hasEnded || !host.enterLayer(this.state.handle, this.index - 1)) return false;
+        this.state.middleware = this.outer;
         return true;
     }
 
     #receive(response: Response): void {
         const failure = response.status >= 400 ? this.failure() : undefined;
-        this.#phase = Phase.Response;
-        if (failure === undefined) this.#first?.resolve(response);
-        else this.#first?.reject(failure);
-        this.#first = undefined;
+        this.phase = Phase.Response;
+        if (failure === undefined) this.first?.resolve(response);
+        else this.first?.reject(failure);
+        this.first = undefined;
         if (this.hasResult) this.#finish();
     }
 
@@ -293,8 +306,8 @@ export class MiddlewareCall {
 
     #finish(): void {
         try {
-            if (this.#rejection === undefined) return this.#outcome === Outcome.Returned ? this.conclude(this.#result) : this.fail(this.#result);
-            this.context.reject(...this.#rejection);
+            if (this.rejection === undefined) return this.outcome === Outcome.Returned ? this.conclude(this.result) : this.fail(this.result);
+            this.context.reject(...this.rejection);
             this.leave();
         } catch (error) {
             this.fail(error);
@@ -316,21 +329,21 @@ export class MiddlewareCall {
     }
 
     #takePhase(): HostPhase | undefined {
-        const { phase } = this.#shared;
-        this.#shared.phase = undefined;
+        const { phase } = this.shared;
+        this.shared.phase = undefined;
         return phase;
     }
 
     protected respond(result: Response): void {
-        const { received, further } = this.#shared;
-        const outer = this.#outer;
+        const { received, further } = this.shared;
+        const outer = this.outer;
         if (outer !== undefined) {
             const isReceived = passesOn(result, received) || further?.some((response) => passesOn(result, response)) === true;
             const handed = isReceived ? result : handOver(result, received);
             if (this.#return()) outer.#receive(handed);
             return;
         }
-        const sent = this.#shared.layers.length > 1 ? restoreCoding(result) : result;
+        const sent = this.shared.layers.length > 1 ? restoreCoding(result) : result;
         if (received === undefined) {
             const chosen = this.#choose(sent);
             return this.#takePhase()?.resolve(chosen);
@@ -341,18 +354,18 @@ export class MiddlewareCall {
 
     // The host then begins the response phase without an upstream.
     #cancelFirst(reason: unknown): void {
-        if (this.#first === undefined) return;
+        if (this.first === undefined) return;
         this.#rejectFirst(reason);
         if (!this.hasEnded) host.recall(this.state.handle);
     }
 
     #rejectFirst(reason: unknown): void {
-        this.#first?.reject(reason);
-        this.#first = undefined;
+        this.first?.reject(reason);
+        this.first = undefined;
     }
 
     protected get hasResult(): boolean {
-        return this.#outcome !== Outcome.Pending;
+        return this.outcome !== Outcome.Pending;
     }
 
     protected get hasEnded(): boolean {
@@ -360,7 +373,7 @@ export class MiddlewareCall {
     }
 
     protected get mayPassFirst(): boolean {
-        return this.#phase === Phase.Request && !this.hasEnded;
+        return this.phase === Phase.Request && !this.hasEnded;
     }
 
     // A queue may call next() while the code of another request runs. Returns the context to restore.
@@ -382,8 +395,8 @@ export class MiddlewareCall {
     protected next(input: unknown, more: unknown): Promise<Response> {
         const outer = this.#becomeOwner();
         try {
-            if (this.#rejection !== undefined) throw new TypeError("next() cannot follow ctx.reject()");
-            const isLeft = this.#phase === Phase.Abandoned || (this.#outer !== undefined && this.hasResult);
+            if (this.rejection !== undefined) throw new TypeError("next() cannot follow ctx.reject()");
+            const isLeft = this.phase === Phase.Abandoned || (this.outer !== undefined && this.hasResult);
             return this.hasEnded || isLeft ? lateResult() : this.pass(passedOf(input, this.request, targetOf(this.state.handle, more)));
         } catch (error) {
             return Promise.reject(error as Error);
@@ -394,30 +407,30 @@ export class MiddlewareCall {
 
     protected pass(passed: Passed): Promise<Response> {
         throwIfAborted(passed.signal);
-        if (this.#phase === Phase.Request && this.state.abortReason !== undefined) throw this.state.abortReason;
-        const hasClientBody = passed.body !== null && ReceivedBody.untouched(passed.body) === this.#body;
-        if (hasClientBody && this.#isBodySent) throw new TypeError(BODY_SENT);
+        if (this.phase === Phase.Request && this.state.abortReason !== undefined) throw this.state.abortReason;
+        const hasClientBody = passed.body !== null && ReceivedBody.untouched(passed.body) === this.body;
+        if (hasClientBody && this.isBodySent) throw new TypeError(BODY_SENT);
         // The client's request cannot go on without its unread body, which a later call may need.
-        const leavesBody = this.#body !== null && !hasClientBody && !isStream(passed.body) && ReceivedBody.untouched(this.#body) !== undefined;
+        const leavesBody = this.body !== null && !hasClientBody && !isStream(passed.body) && ReceivedBody.untouched(this.body) !== undefined;
         const changesHead = (passed.request.method === "HEAD") !== (this.request.method === "HEAD");
-        this.#isBodySent ||= hasClientBody;
+        this.isBodySent ||= hasClientBody;
         if (!this.mayPassFirst || this.hasResult || leavesBody || changesHead) return this.trackFurther((number) => this.sendFurther(passed, number));
         const newUrl = passed.url === undefined || hasLine(this.request, passed.request.method, passed.url) ? undefined : passed.url;
-        this.#isPlain = newUrl === undefined && passed.signal === null && (hasClientBody || (passed.body === null && this.#body === null));
+        this.isPlain = newUrl === undefined && passed.signal === null && (hasClientBody || (passed.body === null && this.body === null));
         return this.#passFirst(passed, newUrl);
     }
 
     protected stripped(): number {
-        return (this.#shared.strippedLength ??= host.number(this.state.handle, Num.StrippedLength));
+        return (this.shared.strippedLength ??= host.number(this.state.handle, Num.StrippedLength));
     }
 
     // Without newUrl, the method and the URL stay.
     #passFirst(passed: Passed, newUrl: string | undefined): Promise<Response> {
-        this.#phase = Phase.Reading; // also if the host rejects a part, and keeps the others
+        this.phase = Phase.Reading; // also if the host rejects a part, and keeps the others
         if (newUrl !== undefined) {
-            this.#shared.url = newUrl;
+            this.shared.url = newUrl;
             this.stripped();
-            for (let outer = this.#outer; outer !== undefined; outer = outer.#outer) void outer.request.url;
+            for (let outer = this.outer; outer !== undefined; outer = outer.outer) void outer.request.url;
         }
         const reading = applyToClientRequest(this.state.handle, passed, newUrl, this.request);
         return reading === undefined ? this.#proceed(passed) : reading.then(() => this.#proceed(passed));
@@ -425,35 +438,35 @@ export class MiddlewareCall {
 
     // The next layer starts only after this one has returned, so that a limit terminates just one of them.
     #proceed({ signal }: Passed): Promise<Response> {
-        if (this.hasResult || this.hasEnded || this.#phase === Phase.Abandoned) throw endedError();
+        if (this.hasResult || this.hasEnded || this.phase === Phase.Abandoned) throw endedError();
         throwIfAborted(signal);
         signal?.addEventListener("abort", () => this.asOwner(() => this.#cancelFirst(signal.reason)));
-        this.#phase = Phase.Upstream;
-        if (this.#running !== undefined) {
+        this.phase = Phase.Upstream;
+        if (this.running !== undefined) {
             if (this.#nextLayer() === undefined) this.leave();
             else afterDrain(() => this.#descend());
         }
-        return new Promise((resolve, reject) => (this.#first = { resolve, reject }));
+        return new Promise((resolve, reject) => (this.first = { resolve, reject }));
     }
 
     // number counts the further calls of the request, from 1.
     protected trackFurther(begin: (number: number) => Promise<Response>): Promise<Response> {
-        const further = (this.#shared.further ??= []);
+        const further = (this.shared.further ??= []);
         const number = further.push(undefined);
-        this.#hasFurther = true;
+        this.hasFurther = true;
         return begin(number).then((response) => (further[number - 1] = noteFurther(this.state.handle, number, response)));
     }
 
     protected sendFurther(passed: Passed, number: number): Promise<Response> {
         const { handle } = this.state;
         const call = furtherCall(handle, passed, this.request);
-        host.saveContinuation(handle, number, this.stripped(), this.#index, false, passed.target?.service, passed.target?.url);
+        host.saveContinuation(handle, number, this.stripped(), this.index, false, passed.target?.service, passed.target?.url);
         return send({ ...call, routeOf: handle, position: number });
     }
 
     // Tells the host whose trailers the result has, and cancels the responses that it certainly does not use.
     #choose(result: Response, first?: Response): Response {
-        const { further } = this.#shared;
+        const { further } = this.shared;
         if (further === undefined || this.hasEnded) return result;
         const isSource = (response: Response | undefined): boolean => passesOn(result, response);
         const isTouched = (response: Response | undefined): boolean => response !== undefined && (response.bodyUsed || isStream(peekContent(response)));
@@ -480,7 +493,7 @@ export class MiddlewareCall {
         }
         void first.headers; // they load lazily, and are about to be replaced
         // As an edit of the first response, it would lose the ETag or Content-Range that both have.
-        if (result.status >= 200 && this.#shared.further?.some((response) => passesOn(result, response)) === true) return void Context.respond(context, result);
+        if (result.status >= 200 && this.shared.further?.some((response) => passesOn(result, response)) === true) return void Context.respond(context, result);
         const dropsLength = this.request.method === "HEAD" && hasBody(result);
         const upstream = context.upstream() as Upstream;
         const hasSameBytes = result === first && !upstream.headers.has("content-encoding"); // it was only cloned
@@ -499,19 +512,19 @@ export class MiddlewareCall {
     // Copies what the layers need after the host has released the request.
     snapshot(): void {
         snapshotRequest(this.request);
-        this.#outer?.snapshot();
+        this.outer?.snapshot();
     }
 
     // The response will not come.
     abort(reason: unknown): void {
         this.#rejectFirst(reason);
-        this.#outer?.abort(reason);
+        this.outer?.abort(reason);
     }
 
     disconnect(reason: Error): void {
         this.snapshot();
-        if (this.#running !== undefined) keepUntilSettled(this.state.handle, this.#running);
+        if (this.running !== undefined) keepUntilSettled(this.state.handle, this.running);
         this.#rejectFirst(reason);
-        this.#outer?.disconnect(reason);
+        this.outer?.disconnect(reason);
     }
 }

@@ -4,6 +4,7 @@
 #include "script/host/host_headers.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "core/base/mem.h"
 #include "script/host/body_headers.h"
@@ -16,6 +17,9 @@
 
 enum { NAME_MAX_BYTES = 256, VALUE_MAX_BYTES = 64 * 1024 };
 enum { USUAL_TEXT_BYTES = 4096 }; /* fieldText() builds that much on the stack */
+enum { WORD = sizeof(uint64_t) };
+
+static const uint64_t ONES = UINT64_MAX / 255;
 
 /* Common arguments of a call: the run, the headers of the requested side, and the name. */
 struct header_args {
@@ -197,14 +201,38 @@ static size_t size_of_lines(const struct http_headers *headers)
     return size;
 }
 
-/* Writes a line break and the lines, and returns their end. */
-static char *write_lines(char *at, const struct http_headers *headers)
+/* Returns the high bit of each byte from first to last. Names are ASCII, so no sum carries. */
+static uint64_t mark_range(uint64_t word, uint8_t first, uint8_t last)
+{
+    return (word + ONES * (0x80U - first)) & ~(word + ONES * (0x7FU - last)) & ONES * 0x80;
+}
+
+/* Puts a name into lower case, and overwrites the WORD bytes after it. Returns true if it has only
+ * letters, digits and dashes. */
+static bool lower_name(char *name, size_t len)
+{
+    uint64_t usual = ONES * 0x80;
+    memset(name + len, '-', WORD);
+    for (size_t i = 0; i < len; i += WORD) {
+        uint64_t word = 0;
+        memcpy(&word, name + i, WORD);
+        word |= mark_range(word, 'A', 'Z') >> 2;
+        memcpy(name + i, &word, WORD);
+        usual &=
+            mark_range(word, 'a', 'z') | mark_range(word, '0', '9') | mark_range(word, '-', '-');
+    }
+    return usual == ONES * 0x80;
+}
+
+/* Writes a line break and the lines, and returns their end. It needs WORD more bytes of room. */
+static char *write_lines(char *at, const struct http_headers *headers, bool *are_usual)
 {
     *at++ = '\n';
     for (uint32_t i = 0; i < headers->n; i++) {
         const struct http_header f = headers->v[i];
-        for (size_t j = 0; j < f.name.len; j++)
-            *at++ = str_lower(f.name.p[j]);
+        char *name = at;
+        (void)str_copy_to(&at, f.name);
+        *are_usual = lower_name(name, f.name.len) && *are_usual;
         *at++ = ':';
         (void)str_copy_to(&at, f.value);
         *at++ = '\n';
@@ -225,18 +253,22 @@ static JSValueRef make_text(JSContextRef ctx, struct script_exchange *x, int sid
         outside[implied.n++] = (struct http_header){
             .name = STR("content-length"), .value = str_from_u64((uint64_t)length, digits)};
     }
-    char usual[USUAL_TEXT_BYTES];
-    const size_t size = size_of_lines(headers) + size_of_lines(&implied);
+    char usual[USUAL_TEXT_BYTES] __attribute__((uninitialized));
+    const size_t size = size_of_lines(headers) + size_of_lines(&implied) + WORD;
     char *large = size > sizeof(usual) ? mem_alloc(size) : NULL;
     char *text = large != NULL ? large : usual;
-    const char *end = write_lines(write_lines(text, headers), &implied);
+    bool are_usual = true;
+    const char *end = write_lines(write_lines(text, headers, &are_usual), &implied, &are_usual);
+    if (!are_usual)
+        text[0] = '_';
     const JSValueRef v = jsvalue_latin1(ctx, (struct str){text, (size_t)(end - text)});
     free(large);
     return v;
 }
 
 /* fieldText(handle, side): a line break, a line "name:value" for each header, an empty line, and
- * the lines of implied headers. Names are in lower case. One string is much faster than a list. */
+ * the lines of implied headers. Names are in lower case. If one has more than letters, digits and
+ * dashes, "_" replaces the first line break. One string is much faster than a list. */
 static JSValueRef as_text(HOST_PARAMETERS)
 {
     const int side = (int)host_number(ctx, argc, argv, 1);

@@ -158,6 +158,22 @@ test('received headers of any size stay readable after their request', async () 
     assert.deepEqual((await gateway.proxy('/keeper')).json, [[large, 'request'], ['small', 'response']]);
 });
 
+test('each character of a received name is put into lower case, or makes it another spelling', async () => {
+    await gateway.module('names', `export default { fetch({ headers }) {
+        const before = [...headers.keys()];
+        headers.delete(headers.get("usual"));
+        return Response.json([before, [...headers.keys()]]);
+    } };`);
+    await gateway.put('route', { name: 'names', paths: ['/names'], modules: ['names'] });
+    for (const [i, character] of [..."!#$%&'*+.^_`|~-09AZaz"].entries()) {
+        const name = 'Q'.repeat(i) + character + 'Z'.repeat(i % 3);
+        const lower = name.toLowerCase();
+        const [before, after] = (await gateway.proxy('/names', { headers: { [name]: '1', Usual: lower.replace(/[^a-z0-9]/, '-') } })).json;
+        assert.ok(before.includes(lower), name);
+        assert.deepEqual(after, before.filter((other) => other !== lower));
+    }
+});
+
 test('a header or query from middleware selects a guard as soon as a route has conditions', async () => {
     await gateway.module('staff', `import { middleware } from "dgate";
         export default middleware((request, next) => { request.headers.set("X-Staff", "1"); return next("/staff?all=1"); });`);
