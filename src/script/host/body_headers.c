@@ -16,11 +16,18 @@ struct str body_headers_name(size_t i)
     return i < ARRAY_LEN(names) ? names[i] : STR("");
 }
 
-void body_headers_mark_set(struct script_body *b, struct str name)
+/* Returns the name's bit in script_body.headers_set, or 0. */
+static uint16_t bit_of(struct str name)
 {
     for (size_t i = 0; i < ARRAY_LEN(names); i++)
-        if (str_eq_nocase(name, names[i]))
-            b->headers_set |= (uint16_t)(1u << i);
+        if (name.len == names[i].len && str_eq_nocase(name, names[i]))
+            return (uint16_t)(1u << i);
+    return 0;
+}
+
+void body_headers_mark_set(struct script_body *b, struct str name)
+{
+    b->headers_set |= bit_of(name);
 }
 
 /* Detects a module that gzips the new body and leaves Content-Encoding unchanged. */
@@ -32,7 +39,10 @@ static bool is_gzip(struct str body, const struct http_headers *fields)
 
 void body_headers_drop(const struct script_body *b, struct str next, struct http_headers *fields)
 {
-    for (size_t i = is_gzip(next, fields) ? 1 : 0; i < ARRAY_LEN(names); i++)
-        if ((b->headers_set & 1u << i) == 0)
-            (void)http_head_remove(fields, names[i]);
+    const unsigned stays = b->headers_set | (is_gzip(next, fields) ? bit_of(names[0]) : 0u);
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < fields->n; i++)
+        if ((bit_of(fields->v[i].name) & ~stays) == 0)
+            fields->v[kept++] = fields->v[i];
+    fields->n = kept;
 }

@@ -304,7 +304,7 @@ bool host_body_respond(struct script_run *r, uint16_t status, bool is_json, stru
     if (is_json && !http_head_set(&x->response_headers, x->arena, STR("Content-Type"),
                                   STR("application/json")))
         return false;
-    return buf_add(response_body(r), data) && mark_sent(x, status, true);
+    return buf_add(response_body(r), data) && mark_sent(x, status, !is_json);
 }
 
 /* send(handle, status, data, isUntyped): the first call sets the status and, unless isUntyped, a

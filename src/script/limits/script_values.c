@@ -433,12 +433,9 @@ bool script_values_defer_call(struct script_run *r)
 }
 
 /* A parse that still waits has outlived the call, and asks again. */
-void script_values_release(struct script_run *r)
+__attribute__((noinline)) static void release_all(struct script_run *r)
 {
     struct script_values_wait *w = r->values.deferred;
-    if (w == NULL && r->values.asking == NULL && r->values.claim == NULL && r->values.held == 0 &&
-        !r->values.has_request)
-        return;
     script_values_resume(r);
     r->vm->values_held -= r->values.held;
     ilist_remove(&r->values.node);
@@ -447,4 +444,12 @@ void script_values_release(struct script_run *r)
     if (w != NULL)
         destroy(w);
     wake_all(r);
+}
+
+void script_values_release(struct script_run *r)
+{
+    const struct script_values *v = &r->values;
+    if (v->deferred != NULL || v->asking != NULL || v->claim != NULL || v->held != 0 ||
+        v->has_request)
+        release_all(r);
 }

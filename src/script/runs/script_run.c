@@ -625,6 +625,20 @@ static void discard_call(struct script_run *r)
     ilist_remove(&r->finished_node);
 }
 
+static void free_request_copies(struct script_run *r)
+{
+    if (r->request_id == NULL) /* it has not outlived its request */
+        return;
+    free(r->request_id);
+    free(r->trace_id);
+    free(r->traceparent);
+    free(r->tracestate);
+    free(r->caller);
+    free(r->certificate);
+    free(r->host);
+    free(r->client_host);
+}
+
 void script_run_destroy(struct script_run *r)
 {
     if (r == NULL)
@@ -645,15 +659,8 @@ void script_run_destroy(struct script_run *r)
     route_modules_unref(r->program);
     free(r->text);
     free(r->log_text);
-    free(r->request_id);
-    free(r->trace_id);
-    free(r->traceparent);
-    free(r->tracestate);
-    free(r->caller);
-    free(r->certificate);
     free(r->untrusted_origin);
-    free(r->host);
-    free(r->client_host);
+    free_request_copies(r);
     if (r->fetch_filter != NULL)
         r->fetch_filter->destroy(r->fetch_filter);
     script_quotas_unref(r->quotas);

@@ -218,7 +218,10 @@ static bool is_dgate(const struct http_header *f)
                                        {"X-DGate-Route", 13},
                                        {"X-DGate-Service", 15},
                                        {"X-DGate-Tags", 12}};
-    for (size_t i = 0; i < ARRAY_LEN(names) && f->id == HTTP_HEADER_OTHER; i++)
+    const size_t dash = STR("X-DGate").len;
+    if (f->name.len <= dash || f->name.p[dash] != '-')
+        return false;
+    for (size_t i = 0; i < ARRAY_LEN(names); i++)
         if (str_eq_nocase(f->name, names[i]))
             return true;
     return false;

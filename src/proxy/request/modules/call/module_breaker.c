@@ -17,17 +17,22 @@
 
 enum { TEXT_MAX = 640 };
 
+/* Not inlined, so that other clients do not pay for clearing its buffer. */
+__attribute__((noinline)) static struct str network_of(struct proxy_request *r, struct str address)
+{
+    char space[IP_ADDRESS_TEXT_SIZE];
+    const struct str network = ip_prefix_of(address, r->proxy->options.limit_ipv6_prefix, space);
+    struct str copy = {0};
+    return network.p == space && arena_copy(&r->down->arena, network, &copy) ? copy : address;
+}
+
 struct str module_breaker_client(struct proxy_request *r)
 {
     if (r->caller != NULL && !r->caller->is_of_guard) /* the breaker precedes the guards */
         return r->caller->id;
-    char space[IP_ADDRESS_TEXT_SIZE];
     const struct str address = client_ip_address(r);
-    if (address.len == 0 || memchr(address.p, ':', address.len) == NULL)
-        return address;
-    const struct str network = ip_prefix_of(address, r->proxy->options.limit_ipv6_prefix, space);
-    struct str copy = {0};
-    return network.p == space && arena_copy(&r->down->arena, network, &copy) ? copy : address;
+    const bool is_ipv6 = address.len > 0 && memchr(address.p, ':', address.len) != NULL;
+    return is_ipv6 ? network_of(r, address) : address;
 }
 
 /* Replaces the characters that need JSON escaping. Names may contain them, and the message is not

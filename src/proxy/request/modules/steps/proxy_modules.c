@@ -149,13 +149,20 @@ static bool fill_exchange(struct proxy_request *r)
     return r->param_count == 0 || proxy_modules_set_params(r, x);
 }
 
+/* Returns false if no module can get a response to the request's Range. */
+static bool may_see_part(const struct proxy_request *r)
+{
+    return r->segment != NULL || proxy_request_has_function(r, SCRIPT_RESPONSE_MODIFIER) ||
+           route_modules_may_edit_response(r->program);
+}
+
 static bool begin_run(struct proxy_request *r)
 {
     struct proxy_modules *m = r->modules;
     if (m->repeats == 0)
         arena_init(&m->arena, r->proxy->options.module_memory);
     m->x.arena = &m->arena;
-    m->client_range = http_head_value(&r->headers, STR("Range"));
+    m->client_range = may_see_part(r) ? http_head_value(&r->headers, STR("Range")) : STR("");
     const bool may_restart = m->client_range.len > 0 || route_modules_may_retry(r->program) ||
                              route_modules_may_await(r->program);
     if ((may_restart && !module_retry_save(r)) || !fill_exchange(r))
