@@ -331,7 +331,7 @@ struct literals {
     size_t depth;
     struct {
         size_t start;
-        bool is_optional; /* it has alternatives, or is an assertion */
+        bool is_optional; /* it has alternatives, or is a negative assertion */
     } groups[NESTING_LIMIT + 2];
     char text[REGEXP_SOURCE_MAX + 1];
 };
@@ -385,7 +385,7 @@ static size_t read_group_start(struct literals *l, struct str s)
     if (len > s.len || l->depth > NESTING_LIMIT || str_starts(s, STR("(?<*")))
         return 0;
     l->groups[++l->depth].start = l->len;
-    l->groups[l->depth].is_optional = is_assertion;
+    l->groups[l->depth].is_optional = is_assertion && s.p[sign] == '!';
     return len;
 }
 

@@ -53,7 +53,7 @@ struct str regexp_group(const struct regexp *r, struct str subject, uint32_t gro
  * REGEXP_WHOLE_NOCASE. Returns its length, which may be 0 and is at most size. */
 size_t regexp_literal_prefix(struct str source, char *out, size_t size);
 
-/* Calls fn with texts, in lower case, that every match of a valid source contains if case is ignored.
+/* Calls fn with texts, in lower case, that every subject which a valid source matches contains, if case is ignored.
  * It finds none in a source with alternatives at the top, or with rare syntax. */
 typedef void (*regexp_literal_fn)(void *user, struct str text);
 void regexp_each_literal(struct str source, regexp_literal_fn fn, void *user);

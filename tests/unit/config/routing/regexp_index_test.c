@@ -184,6 +184,7 @@ static void test_literals(void **state)
         {"/api/v[0-9]+/r1/\\d+\\.json", "</api/v></r1/><.json>"},
         {"(?>(?:/|%2[Ff])+)api(?<id>/x)", "<api></x>"},
         {"/abc?d(ef)?(?!gh)i{2}", "</ab><d>"},
+        {"/(?<=(?=.*\\.php$)(?!(?=ab))(?=c|d)(?=ef)?.).*", "</><.php>"},
         {"/a|/b", ""},
         {"(?x)/a", ""},
         {"/a\\x41", ""},
