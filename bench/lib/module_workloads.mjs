@@ -32,6 +32,7 @@ export const ENTRIES = {
     rewrite: program('rewrite'),
     fan: program('fan'),
     html: program('html'),
+    script: program('script'),
     hono: program('hono', 'hono'),
 };
 

@@ -44,6 +44,7 @@ function checkBody(work: string, sent: string, received: string): void {
     else if (work === 'field') assert.deepEqual(JSON.parse(received), { ...JSON.parse(sent), source: 'gateway' }, 'wrong body');
     else if (work === 'validate') assert.equal(received, String(BODIES.small));
     else if (work === 'fan') assert.deepEqual(JSON.parse(received), Array(3).fill(JSON.parse(sent).items[0]));
+    else if (work === 'script') assert.equal(received, sent.replace('</head>', '<script src="/app.js"></script></head>'), 'wrong body');
     else if (work === 'stream') assert.deepEqual(eventsOf(received), eventsOf(sent.replaceAll('internal-7b', 'public')));
     else assert.equal(received, sent.replaceAll('/old/', '/new/'), 'wrong body');
 }

@@ -102,6 +102,7 @@ const MODULES: Workload[] = [
     row('module-edit-sse', 'an event edited by paths', moduleEventsByPath),
     row('module-hono-proxy', 'Hono as a proxy, with three middlewares', moduleRequests('hono', 'items-2k'), NO_NGINX),
     row('module-html-50k', '`HTMLRewriter` changes 105 links', moduleRequests('html', 'page'), NO_NGINX),
+    row('module-html-script', 'it adds a script to `<head>`; Lua replaces a string', moduleRequests('script', 'page'), { without: ['njs'] }),
     row('module-peak-memory', 'the largest process, after these', async (side) => side.peakKib() / 1024, { unit: 'MiB' }),
 ];
 

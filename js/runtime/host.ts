@@ -279,6 +279,10 @@ export interface Host {
     cachesDelete(name: string | undefined, url: string, request: string): boolean;
     htmlString(bytes: Uint8Array): string; // one character for each byte
     htmlBytes(binary: string): ArrayBuffer;
+    htmlOpen(tests: Int32Array, steps: Int32Array, strings: string, wants: number): object;
+    htmlScan(scan: object, chunk: Uint8Array | undefined, isLast: boolean): [cells: ArrayBuffer, text: string];
+    htmlOutput(scan: object, copies: Int32Array, inserted: string, endsChunk: boolean): ArrayBuffer | undefined;
+    htmlClose(scan: object): void;
     htmlTrace(selectors: string): void;
     metricsLog(): Float64Array | undefined;
     metricsSeries(text: string, ...bounds: number[]): number;

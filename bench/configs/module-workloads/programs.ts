@@ -32,3 +32,12 @@ export async function html(request: Request): Promise<Response> {
     });
     return rewriter.transform(await forward(request));
 }
+
+export async function script(request: Request): Promise<Response> {
+    const rewriter = new HTMLRewriter().on("head", {
+        element(head) {
+            head.append('<script src="/app.js"></script>', { html: true });
+        },
+    });
+    return rewriter.transform(await forward(request));
+}

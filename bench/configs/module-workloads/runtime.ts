@@ -2,7 +2,7 @@
 import { createHmac } from "node:crypto";
 import { deny, editEvents, forward, sessionId, upstreamUrl, withUser } from "./common";
 import { hono } from "./hono";
-import { fan, field, html, rewrite, wrap } from "./programs";
+import { fan, field, html, rewrite, script, wrap } from "./programs";
 import { validate } from "./validate";
 
 declare const SESSION: string;
@@ -35,6 +35,6 @@ const three: Handler = async (request) => {
 
 const events: Handler = async (request) => new Response(editEvents((await forward(request)).body!), { headers: { "Content-Type": "text/event-stream" } });
 
-const routes: Record<string, Handler> = { up: forward, header: wrap, three, json: rewrite, field, validate, stream: events, events, store, hmac, fan, hono, html };
+const routes: Record<string, Handler> = { up: forward, header: wrap, three, json: rewrite, field, validate, stream: events, events, store, hmac, fan, hono, html, script };
 
 export default { fetch: (request: Request) => routes[request.url.split("/")[3]](request) };

@@ -4,8 +4,17 @@ import { encode } from "../bytes";
 import { TextDecoder } from "../encoding";
 import { host } from "../host";
 
-export const NON_ASCII = /[^\0-\x7f]/;
+const NON_ASCII = /[^\0-\x7f]/;
 const NOT_ASCII_COMPATIBLE = /^(?:utf-16|ucs-2|unicode(?:fffe|feff)?$|csunicode|iso-10646|(?:cs)?iso-?2022|hz-gb)/;
+
+// toLowerCase() would also change bytes of UTF-8.
+export function lowerAscii(text: string): string {
+    for (let i = 0; i < text.length; i++) {
+        const c = text.charCodeAt(i);
+        if (c >= 0x41 && c <= 0x5a) return text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
+    }
+    return text;
+}
 
 export class Charset {
     readonly #label: string;
@@ -23,15 +32,17 @@ export class Charset {
         }
     }
 
-    // Leaves the bytes of an unsupported charset as they are, for comparisons.
-    decodeLoosely(binary: string): string {
-        return this.#decoder !== undefined && NON_ASCII.test(binary) ? this.#decoder.decode(host.htmlBytes(binary)) : binary;
+    decode(binary: string): string {
+        if (!NON_ASCII.test(binary)) return binary;
+        if (this.#decoder === undefined) throw new TypeError(`HTMLRewriter cannot decode the charset ${this.#label}, only utf-8 and windows-1252`);
+        return this.#decoder.decode(host.htmlBytes(binary));
     }
 
-    decode(binary: string): string {
-        if (this.#decoder === undefined && NON_ASCII.test(binary))
-            throw new TypeError(`HTMLRewriter cannot decode the charset ${this.#label}, only utf-8 and windows-1252`);
-        return this.decodeLoosely(binary);
+    // Returns the bytes that a selector's text matches; undefined: none do. In an unsupported charset, a character is a byte.
+    bytesOf(text: string): string | undefined {
+        if (this.#decoder === undefined) return /[^\0-\xff]/.test(text) ? undefined : text;
+        const binary = this.encode(text);
+        return this.decode(binary) === text ? binary : undefined;
     }
 
     // A character that the charset lacks becomes a character reference. In a name or a comment, which cannot have one, it throws.

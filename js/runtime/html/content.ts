@@ -3,10 +3,9 @@
 import { takeContent } from "../web/body";
 import { isResponse } from "../web/response";
 import { isStream } from "../web/streams";
-import type { Charset } from "./charset";
+import { lowerAscii, type Charset } from "./charset";
 import { Changes, escapeText, type Piece, type StartTag } from "./markup";
 import { sourceOfBody } from "./source";
-import { lowerAscii } from "./tokenizer";
 
 type Options = { html?: unknown } | null | undefined;
 export type Handler = (content: object) => unknown;

@@ -1,28 +1,26 @@
-// The rewriting of one document: it passes tokens to the handlers, and assembles the output. The work is a generator, so
-// that it can wait within a chunk for a handler or for the reader. A step that need not wait creates no generator.
+// The rewriting of one document: it passes the host's events to the handlers, and chooses the output. The work is a generator,
+// so that it can wait within a chunk for a handler or for the reader. A step that need not wait creates no generator.
 
 import { isThenable } from "../budget";
+import { currentRequest } from "../current";
 import { TextDecoder } from "../encoding";
 import { host } from "../host";
+import { sleep } from "../timers";
 import type { Source } from "../web/pump";
 import { chunkOf } from "../web/read_all";
 import type { Charset } from "./charset";
 import { Comment, Doctype, DocumentEnd, Element, ElementEdit, EndTag, Leaf, Lease, Text, type Handler } from "./content";
 import { escapeText, StartTag, type Piece } from "./markup";
-import { OpenElements } from "./open_elements";
-import { Scope, selectedNames, type Step } from "./selectors";
-import { TagNames } from "./tag_names";
-import { Token, TOKEN_MAX, Tokenizer } from "./tokenizer";
-import { hasEndTag, Tree } from "./tree";
+import { Cell, CHUNK_MAX, Event, Scan } from "./scan";
+import { Want, type SelectorCode } from "./selector_code";
 
-const CHUNK_MAX = 65536;
+const SLICE = 4 * CHUNK_MAX; // of one larger chunk, between two pauses
 
 export type Handlers = Partial<Record<"element" | "text" | "comments" | "doctype" | "end", Handler>>;
 
 export interface Rules {
-    readonly steps: readonly Step[];
-    readonly countsNames: boolean; // a selector may need the position among siblings with the same name
-    readonly bySelector: readonly Handlers[]; // by Step.rule
+    readonly code: SelectorCode;
+    readonly bySelector: readonly Handlers[]; // by rule
     readonly forDocument: readonly Handlers[];
 }
 
@@ -34,10 +32,14 @@ type Rest = Work | undefined;
 
 type ContentClass<T> = new (lease: Lease<T>) => object;
 
+// One that has matched.
 interface OpenElement {
-    readonly name: string;
-    readonly scope: Scope;
-    readonly edit: ElementEdit | undefined;
+    readonly rules: readonly number[];
+    readonly edit: ElementEdit;
+}
+
+export function wantsOf({ text, comments, doctype }: Handlers): number {
+    return (text === undefined ? 0 : Want.Text) | (comments === undefined ? 0 : Want.Comments) | (doctype === undefined ? 0 : Want.Doctype);
 }
 
 function handlersOf(all: readonly (Handlers | undefined)[], kind: keyof Handlers): Handler[] {
@@ -53,110 +55,97 @@ function* sequence(first: Work, next: () => Rest): Work {
 
 const andThen = (first: Rest, next: () => Rest): Rest => (first === undefined ? next() : sequence(first, next));
 
-function requireBounded(tokenLength: number): void {
-    if (tokenLength > TOKEN_MAX) throw new TypeError(`HTMLRewriter: a tag or comment has more than ${TOKEN_MAX} bytes`);
+// Lets the worker serve other requests. A timer needs a request, and a clock that runs.
+function* pause(): Work {
+    const { isTopLevel, isEnded } = currentRequest();
+    if (!isTopLevel && !isEnded && host.clockWall() === undefined) yield sleep(0).catch(() => undefined);
 }
 
 export class Document {
     readonly reading = new Set<Source>();
-    readonly #tokenizer = new Tokenizer();
-    readonly #tree = new Tree(this.#tokenizer);
-    readonly #names: TagNames;
-    readonly #root: Scope;
-    readonly #open = new OpenElements<OpenElement>();
+    readonly #scan: Scan;
+    readonly #open: OpenElement[] = [];
     readonly #openByRule: number[];
     // The handlers that apply within the open elements.
     #textHandlers: Handler[] = [];
     #commentHandlers: Handler[] = [];
-    #isInText = false; // handlers have got a chunk of a text node, but not its end
     #removals = 0; // open elements whose content is removed
-    #copied = 0; // the input before this offset is in the output, or dropped
-    #output = "";
 
     constructor(
         private readonly rules: Rules,
         private readonly charset: Charset,
     ) {
-        this.#names = new TagNames(selectedNames(rules.steps));
-        this.#root = new Scope(rules.steps);
+        this.#scan = new Scan(rules.code, rules.forDocument.reduce((wants, handlers) => wants | wantsOf(handlers), 0));
         this.#openByRule = rules.bySelector.map(() => 0);
         this.#selectHandlers();
     }
 
     *rewrite(source: Source): Work {
-        yield* this.#read(source, (chunk) => this.#parse(host.htmlString(chunk)));
-        this.#tokenizer.isFinal = true;
-        yield* this.#parse("");
-        if (this.#isInText) yield* this.#endText() ?? [];
+        yield* this.#read(source, (chunk) => this.#parse(chunk));
+        yield* this.#parse(undefined);
         const appended: Piece[] = [];
         yield* this.#call(handlersOf(this.rules.forDocument, "end").reverse(), DocumentEnd, appended) ?? [];
         this.#removals = 0;
         yield* this.#write(appended) ?? [];
-        yield* this.#flush();
+        const output = this.#scan.takeOutput();
+        this.close();
+        if (output !== undefined) yield new Uint8Array(output);
+    }
+
+    close(): void {
+        this.#scan.close();
     }
 
     *#read(source: Source, take: (chunk: Uint8Array) => Rest): Work {
         this.reading.add(source);
         for (let chunk; (chunk = chunkOf((yield source.read()) as { done: boolean })) !== undefined; )
             for (let at = 0; at < chunk.length; at += CHUNK_MAX) {
-                yield* take(chunk.subarray(at, at + CHUNK_MAX)) ?? [];
+                if (at > 0 && at % SLICE === 0) yield* pause();
+                yield* take(chunk.length <= CHUNK_MAX ? chunk : chunk.subarray(at, at + CHUNK_MAX)) ?? [];
                 yield* this.#flush();
             }
         this.reading.delete(source);
     }
 
-    *#parse(chunk: string): Work {
-        const tokenizer = this.#tokenizer;
-        const mayEnd = tokenizer.write(chunk);
-        this.#copied = 0;
-        for (let rest; mayEnd && (rest = this.#takeTokens()) !== undefined; ) yield* rest;
-        this.#copyUpTo(tokenizer.end);
-        requireBounded(tokenizer.input.length - tokenizer.end);
+    // undefined ends the input.
+    *#parse(chunk: Uint8Array | undefined): Work {
+        this.#scan.write(chunk);
+        for (let rest; (rest = this.#takeEvents()) !== undefined; ) yield* rest;
+        this.#passBefore();
     }
 
-    // Stops at the first token that must wait.
-    #takeTokens(): Rest {
-        const tokenizer = this.#tokenizer;
-        for (let token; (token = tokenizer.next()) !== Token.None; ) {
-            requireBounded(tokenizer.end - tokenizer.start);
-            const rest = this.#isInText && token !== Token.Text ? this.#takeAfterText(token) : this.#take(token);
+    // Stops at the first event that must wait.
+    #takeEvents(): Rest {
+        for (let event; (event = this.#scan.next()) !== Event.Done; ) {
+            const rest = this.#take(event);
             if (rest !== undefined) return rest;
         }
         return undefined;
     }
 
-    #takeAfterText(token: Token): Rest {
-        return andThen(this.#endText(), () => this.#take(token));
-    }
-
-    #take(token: Token): Rest {
-        if (token === Token.StartTag) return this.#startTag();
-        if (token === Token.EndTag) return this.#endTag();
-        if (token === Token.Text && this.#textHandlers.length > 0) return this.#text(this.#takeSource());
-        if (token === Token.Comment && this.#commentHandlers.length > 0) return this.#comment();
-        if (token === Token.Doctype) return this.#call(handlersOf(this.rules.forDocument, "doctype"), Doctype, this.#tokenizer.inner());
-        return undefined;
+    #take(event: Event): Rest {
+        if (event === Event.StartTag) return this.#element();
+        if (event === Event.EndTag) return this.#endTag();
+        if (event === Event.Comment) return this.#comment();
+        if (event === Event.Doctype) return this.#call(handlersOf(this.rules.forDocument, "doctype"), Doctype, this.#scan.inner());
+        return this.#text();
     }
 
     // --- output ---
 
-    #copyUpTo(end: number): void {
-        if (this.#removals === 0 && end > this.#copied) this.#output += this.#tokenizer.input.slice(this.#copied, end);
-        this.#copied = end;
+    #passBefore(): void {
+        this.#scan.passBefore(this.#removals === 0);
     }
 
-    // Returns the token's input, which the caller has to write.
-    #takeSource(): string {
-        const { input, start, end } = this.#tokenizer;
-        this.#copyUpTo(start);
-        this.#copied = end;
-        return input.slice(start, end);
+    // The caller has to write the token.
+    #takeToken(): void {
+        this.#passBefore();
+        this.#scan.dropToken();
     }
 
     *#flush(): Work {
-        const output = this.#output;
-        this.#output = "";
-        if (output !== "") yield new Uint8Array(host.htmlBytes(output));
+        const output = this.#scan.takeOutput();
+        if (output !== undefined) yield new Uint8Array(output);
     }
 
     #write(pieces: readonly Piece[]): Rest {
@@ -164,21 +153,21 @@ export class Document {
         for (let i = 0; i < pieces.length; i++) {
             const piece = pieces[i];
             if (typeof piece !== "string") return this.#writeWithStreams(pieces.slice(i));
-            this.#output += piece;
+            this.#scan.insert(piece);
         }
-        return this.#output.length >= CHUNK_MAX ? this.#flush() : undefined;
+        return this.#scan.insertedLength >= CHUNK_MAX ? this.#flush() : undefined;
     }
 
     *#writeWithStreams(pieces: readonly Piece[]): Work {
         for (const piece of pieces)
-            if (typeof piece === "string") this.#output += piece;
+            if (typeof piece === "string") this.#scan.insert(piece);
             else yield* this.#writeStream(piece.source, piece.isHtml);
-        if (this.#output.length >= CHUNK_MAX) yield* this.#flush();
+        if (this.#scan.insertedLength >= CHUNK_MAX) yield* this.#flush();
     }
 
     *#writeStream(source: Source, isHtml: boolean): Work {
         const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
-        const add = (text: string): undefined => void (this.#output += this.charset.encode(isHtml ? text : escapeText(text)));
+        const add = (text: string): undefined => void this.#scan.insert(this.charset.encode(isHtml ? text : escapeText(text)));
         yield* this.#flush();
         yield* this.#read(source, (chunk) => add(decoder.decode(chunk, { stream: true })));
         add(decoder.decode());
@@ -227,49 +216,37 @@ export class Document {
     // --- tokens ---
 
     // An empty chunk ends the text node.
-    #text(source: string): Rest {
+    #text(): Rest {
+        this.#takeToken();
+        const source = this.#scan.source();
         const leaf = new Leaf(source);
-        this.#isInText = source !== "";
         return andThen(this.#call(this.#textHandlers, Text, leaf), () => this.#write(leaf.changes.around(source)));
     }
 
-    #endText(): Rest {
-        return this.#text("");
-    }
-
     #comment(): Rest {
-        const source = this.#takeSource();
-        const leaf = new Leaf(this.#tokenizer.inner());
+        this.#takeToken();
+        const source = this.#scan.source();
+        const leaf = new Leaf(this.#scan.inner());
         return andThen(this.#call(this.#commentHandlers, Comment, leaf), () => this.#write(leaf.changes.around(leaf.isChanged ? `<!--${leaf.value}-->` : source)));
     }
 
-    #startTag(): Rest {
-        const tagName = this.#names.of(this.#tokenizer);
-        const parent = this.#open.current?.scope ?? this.#root;
-        if (tagName.isInert && this.#tree.isPlain) {
-            if (!tagName.isVoid) this.#open.push({ name: tagName.name, scope: parent.skip(), edit: undefined });
-            return undefined;
-        }
-        const tag = new StartTag(tagName, this.#tokenizer, this.charset);
-        this.#tree.startTag(tag);
-        const scope = parent.enter(tag, this.rules.countsNames);
-        if (scope.rules.length > 0) return this.#element(tag, scope);
-        if (hasEndTag(tag)) this.#open.push({ name: tag.name, scope, edit: undefined });
-        return undefined;
-    }
-
-    #element(tag: StartTag, scope: Scope): Rest {
-        const source = this.#takeSource();
-        const edit = new ElementEdit(tag, hasEndTag(tag));
+    #element(): Rest {
+        this.#takeToken();
+        const scan = this.#scan;
+        const tag = new StartTag(scan);
+        const edit = new ElementEdit(tag, scan.cell(Cell.HasEnd) !== 0);
         edit.start.isRemoved = this.#removals > 0;
+        const rules: number[] = [];
         const handlers: Handler[] = [];
-        for (const rule of scope.rules) {
+        for (let i = 0; i < scan.cell(Cell.Count); i++) {
+            const rule = scan.cell(Cell.Rules + i);
             const { element } = this.rules.bySelector[rule] as Handlers;
+            rules.push(rule);
             if (element !== undefined) handlers.push(element);
         }
         return andThen(this.#call(handlers, Element, edit), () => {
-            const rest = this.#write(edit.start.around(tag.isChanged ? tag.serialize() : source));
-            if (edit.hasEndTag) this.#push({ name: tag.name, scope, edit });
+            const rest = this.#write(edit.start.around(tag.isChanged ? tag.serialize() : tag.source));
+            if (edit.hasEndTag) this.#push({ rules, edit });
             return rest;
         });
     }
@@ -279,10 +256,9 @@ export class Document {
         this.#count(element, 1);
     }
 
-    #count({ scope, edit }: OpenElement, change: number): void {
-        if (edit === undefined) return;
+    #count({ rules, edit }: OpenElement, change: number): void {
         if (edit.removesContent) this.#removals += change;
-        for (const rule of scope.rules) {
+        for (const rule of rules) {
             const { text, comments } = this.rules.bySelector[rule] as Handlers;
             const open = ((this.#openByRule[rule] as number) += change);
             if ((text ?? comments) !== undefined && open === Math.max(change, 0)) this.#selectHandlers();
@@ -291,16 +267,12 @@ export class Document {
 
     // It closes the nearest element with its name, and those within.
     #endTag(): Rest {
-        const { name } = this.#names.of(this.#tokenizer);
-        if (!this.#tree.isPlain) this.#tree.endTag(name);
-        const index = this.#open.indexOf(name);
-        if (index < 0) return undefined;
         let edits: ElementEdit[] | undefined;
-        while (this.#open.length > index) {
-            const element = this.#open.pop();
+        for (let count = this.#scan.cell(Cell.Count); count > 0; count--) {
+            const element = this.#open.pop() as OpenElement;
             const { edit } = element;
-            if (edit?.removesContent === true) this.#copyUpTo(this.#tokenizer.start);
-            if (edit !== undefined && (edit.end ?? edit.endName ?? edit.endHandler) !== undefined) (edits ??= []).push(edit);
+            if (edit.removesContent) this.#passBefore();
+            if ((edit.end ?? edit.endName ?? edit.endHandler) !== undefined) (edits ??= []).push(edit);
             this.#count(element, -1);
         }
         return edits === undefined ? undefined : this.#editEndTag(edits);
@@ -308,8 +280,9 @@ export class Document {
 
     // As in workerd, the changes of an outer element replace those of the inner ones that share its end tag.
     *#editEndTag(edits: readonly ElementEdit[]): Work {
-        const source = this.#takeSource();
-        const leaf = new Leaf(this.#tokenizer.inner());
+        this.#takeToken();
+        const source = this.#scan.source();
+        const leaf = new Leaf(this.#scan.inner());
         for (const { end, endName, endHandler } of edits) {
             if (endName !== undefined) Object.assign(leaf, { value: endName, isChanged: true });
             leaf.changes = end ?? leaf.changes;

@@ -1,15 +1,22 @@
 // Tokens with the changes that handlers have made. Names and values are binary strings.
 
 import type { Source } from "../web/pump";
-import type { Charset } from "./charset";
-import type { TagName } from "./tag_names";
-import { lowerAscii, parseAttributes, type Attribute, type Tokenizer } from "./tokenizer";
+import { lowerAscii } from "./charset";
+import { Cell, type Scan } from "./scan";
 
 export const enum Namespace {
     Html,
     Svg,
     MathMl,
 }
+
+interface Attribute {
+    readonly name: string;
+    value: string;
+    source: string | undefined; // undefined: it was changed
+}
+
+const ATTRIBUTE_CELLS = 5; // struct html_attribute
 
 // A binary string, or a stream of UTF-8.
 export type Piece = string | { readonly source: Source; readonly isHtml: boolean };
@@ -38,34 +45,38 @@ export function escapeText(text: string): string {
 }
 
 export class StartTag {
-    declare readonly name: string; // in lower case
+    declare readonly source: string;
     declare spelling: string;
     declare isSelfClosing: boolean;
-    declare readonly charset: Charset;
-    declare namespace: Namespace;
+    declare readonly namespace: Namespace;
     declare isChanged: boolean;
-    declare position: number; // among its siblings, from 1
-    declare typePosition: number; // among those with its name
-    declare private readonly input: string;
-    declare private readonly nameEnd: number;
+    declare private readonly cells: Int32Array;
+    declare private readonly at: number;
     declare private parsed: Attribute[] | undefined;
 
-    // Takes the tokenizer's current tag.
-    constructor({ name, spelling }: TagName, tokenizer: Tokenizer, charset: Charset) {
-        this.name = name;
-        this.spelling = spelling;
-        this.isSelfClosing = tokenizer.isSelfClosing;
-        this.charset = charset;
-        this.namespace = Namespace.Html;
+    // Takes the scan's current event.
+    constructor(scan: Scan) {
+        this.source = scan.source();
+        this.spelling = scan.inner();
+        this.isSelfClosing = scan.cell(Cell.IsSelfClosing) !== 0;
+        this.namespace = scan.cell(Cell.Namespace);
         this.isChanged = false;
-        this.position = this.typePosition = 0;
-        this.input = tokenizer.input;
-        this.nameEnd = tokenizer.innerEnd;
+        this.cells = scan.cells;
+        this.at = scan.at;
         this.parsed = undefined;
     }
 
     get attributes(): Attribute[] {
-        return (this.parsed ??= parseAttributes(this.input, this.nameEnd));
+        return (this.parsed ??= this.readAttributes());
+    }
+
+    private readAttributes(): Attribute[] {
+        const { source, cells, at } = this;
+        const attributes: Attribute[] = [];
+        const end = at + (cells[at + Cell.Size] as number);
+        for (let i = at + Cell.Rules + (cells[at + Cell.Count] as number); i < end; i += ATTRIBUTE_CELLS)
+            attributes.push({ name: source.slice(cells[i], cells[i + 1]), value: source.slice(cells[i + 2], cells[i + 3]), source: source.slice(cells[i], cells[i + 4]) });
+        return attributes;
     }
 
     // name is in lower case, here and below.

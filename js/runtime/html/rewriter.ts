@@ -9,8 +9,9 @@ import type { Source } from "../web/pump";
 import { isResponse, Response } from "../web/response";
 import { byteStream, type Stream } from "../web/streams";
 import { Charset } from "./charset";
-import { Document, type Handlers } from "./document";
-import { compileSelector, type Step } from "./selectors";
+import { Document, wantsOf, type Handlers } from "./document";
+import { encodeRules, type Rule } from "./selector_code";
+import { parseSelector } from "./selectors";
 import { sourceOfBody } from "./source";
 
 const TRACED_MAX = 120;
@@ -43,6 +44,7 @@ function outputOf(document: Document, source: Source): Stream {
     };
     const stop = (reason?: unknown): void => {
         isStopped = true;
+        document.close();
         for (const open of document.reading) new Promise((resolve) => resolve(open.cancel(reason))).catch(() => undefined);
     };
     const fail = (error: unknown): never => {
@@ -80,14 +82,14 @@ function requireDecodable(codings: string | null): void {
 
 export class HTMLRewriter {
     readonly #selectors: string[] = [];
-    readonly #steps: Step[] = [];
+    readonly #rules: Rule[] = [];
     readonly #bySelector: Handlers[] = [];
     readonly #forDocument: Handlers[] = [];
 
     on(selector: unknown, handlers?: unknown): this {
         const text = `${selector as string}`;
         const bound = bindHandlers(handlers, ["element", "comments", "text"]);
-        this.#steps.push(...compileSelector(text, this.#bySelector.length));
+        this.#rules.push({ steps: parseSelector(text), wants: wantsOf(bound) });
         this.#bySelector.push(bound);
         this.#selectors.push(text);
         return this;
@@ -105,9 +107,8 @@ export class HTMLRewriter {
         const content = takeContent(response);
         if (content === null) return withoutLength(emptyBodyOf(response), response);
         requireDecodable(response.headers.get("content-encoding"));
-        const selectors = this.#selectors.join(", ");
-        host.htmlTrace(selectors.slice(0, TRACED_MAX));
-        const rules = { steps: [...this.#steps], countsNames: /-of-type|\\/i.test(selectors), bySelector: [...this.#bySelector], forDocument: [...this.#forDocument] };
+        host.htmlTrace(this.#selectors.join(", ").slice(0, TRACED_MAX));
+        const rules = { code: encodeRules(this.#rules, charset), bySelector: [...this.#bySelector], forDocument: [...this.#forDocument] };
         return withoutLength(outputOf(new Document(rules, charset), sourceOfBody(content)), response);
     }
 }

@@ -11,6 +11,7 @@
 #include "core/codec/json/json_draft.h"
 #include "core/codec/json/json_events.h"
 #include "script/host/host_body.h"
+#include "script/host/host_claim.h"
 #include "script/host/host_groups.h"
 #include "script/host/host_long_numbers.h"
 #include "script/jsc/heap_ledger.h"
@@ -215,18 +216,12 @@ static struct job *resume(JSContextRef ctx, size_t argc, const JSValueRef argv[]
     return NULL;
 }
 
-/* Counts what the job holds between calls. One job alone always fits. */
+/* Counts what the job holds between calls. */
 static bool hold(struct job *j)
 {
-    struct body_budget *bodies = j->run->vm->host.bodies;
     const size_t size =
         j->index.capacity * sizeof(j->index.nodes[0]) + j->out.cap + json_events_size(&j->events);
-    if (size <= BODY_BUDGET_FREE || bodies == NULL) {
-        body_budget_release(&j->claim);
-        return true;
-    }
-    const size_t most = body_budget_capacity(bodies) / 2;
-    return body_budget_take(bodies, &j->claim, j->run->program->site.ns, size < most ? size : most);
+    return host_claim_take(j->run, &j->claim, size);
 }
 
 static JSValueRef throw_no_memory(JSContextRef ctx, struct job *j, JSValueRef *exception)

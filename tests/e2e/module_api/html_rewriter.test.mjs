@@ -5,6 +5,7 @@ import http from 'node:http';
 import test, { after, before } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { Gateway, until } from '../lib/gateway.mjs';
+import { metrics } from '../lib/metrics.mjs';
 
 const PROGRAM = `
 import { AsyncLocalStorage } from "node:async_hooks";
@@ -87,6 +88,29 @@ const CASES = {
         await failure(() => rewrite(new ReadableStream({ start: (c) => c.error(new RangeError("early")) }), "p").text()),
         await rewrite("<svg><path/><g></g></svg><path/>a</path>b", "path", { element: (e) => e.remove() }).text(),
     ],
+    async encodedSelectors(selectors) {
+        const matches = async (charset, selector) => {
+            const ids = [];
+            const html = Uint8Array.from('<p id=1 title=\\xc3\\xa9><p id=2 title=\\xe9><p id=3 title=\\x80><p id=4 title=&#9731;>', (c) => c.charCodeAt(0));
+            await rewrite(html, selector, { element: (e) => ids.push(e.getAttribute("id")) }, { headers: { "content-type": "text/html; charset=" + charset } }).text();
+            return ids.join("");
+        };
+        return Promise.all(["utf-8", "latin1"].map((charset) => Promise.all(selectors.map((selector) => matches(charset, selector)))));
+    },
+    async pauses() {
+        const seen = [];
+        setTimeout(() => seen.push("timer"), 0);
+        await rewrite("<p>" + " ".repeat(300000) + "<p>", "p", { element: () => seen.push("p") }).text();
+        return seen;
+    },
+    // Each document waits within a long comment, until one has failed.
+    async budget() {
+        const failed = Promise.withResolvers();
+        const start = encode("<!--" + "x".repeat(3e5));
+        const unfinished = () => new ReadableStream({ start: (c) => c.enqueue(start), pull: (c) => failed.promise.then(() => c.close()) });
+        await Promise.all(Array.from({ length: 20 }, () => rewrite(unfinished(), "p").body.pipeTo(new WritableStream()).catch(failed.resolve)));
+        return (await failed.promise).message;
+    },
     swallow: () => new HTMLRewriter().onDocument({ text: (t) => t.remove() }).transform(new Response(endless("x"))).text(),
 };
 export default { fetch: async (request) => Response.json(await CASES[new URL(request.url).pathname.slice(1)](await request.json())) };`;
@@ -114,7 +138,7 @@ before(async () => {
     }).listen(0, '127.0.0.1');
     await once(upstream, 'listening');
     origin = `http://127.0.0.1:${upstream.address().port}`;
-    gateway = await new Gateway({ workers: 1 }).start();
+    gateway = await new Gateway({ workers: 1, limits: { body_memory: 8 << 20 } }).start();
     await gateway.module('cases', PROGRAM);
     await gateway.module('proxy', PROXY);
     await gateway.put('service', { name: 's', urls: [origin] });
@@ -161,6 +185,11 @@ test('bytes pass in any charset, and an unsupported one is named', async () => {
     assert.match(errors.join('\n'), /^TypeError: .*shift_jis.*\nTypeError: .*utf-16/);
 });
 
+test("selectors match characters in the document's charset", async () => {
+    const selectors = ['[title=é]', '[title=€]', '[title=☃]', ':not([title=☃])', '[title=\ufffd]'];
+    assert.deepEqual(await run('encodedSelectors', selectors), [['1', '', '', '1234', '23'], ['2', '3', '', '1234', '']]);
+});
+
 test('misuse and unbounded input fail', async () => {
     const errors = await run('errors');
     [/until its handler/, /invalid selector "a \+ b"/, /"a=" is not an attribute name/, /end the comment/, /^RangeError: own/, /<xmp> in <select>/,
@@ -194,6 +223,15 @@ test("a service's page is rewritten, also a compressed one, and shows in a trace
 
 test('a page of 1 MB passes within the default limits', async () => {
     assert.ok((await gateway.proxy('/page/large')).text === LARGE);
+});
+
+test('a large body in memory lets other work run', async () => {
+    assert.deepEqual(await run('pauses'), ['p', 'timer', 'p']);
+});
+
+test('what waiting documents hold counts in the body budget', async () => {
+    assert.match(await run('budget'), /too many bodies are buffered/);
+    assert.equal((await metrics(gateway)).sum('dgate_body_memory_bytes'), 0);
 });
 
 test('the client gets the output before a slow handler', async () => {

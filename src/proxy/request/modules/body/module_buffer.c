@@ -85,6 +85,13 @@ static enum proxy_action skip_request(struct proxy_request *r)
     return PROXY_NEXT;
 }
 
+/* Growing would copy the body once more. */
+static void reserve_known_length(struct buf *buffer, const struct body_growth *body)
+{
+    if (body->length > (int64_t)buffer->len && body->length <= RESERVE_MAX)
+        (void)!buf_reserve(buffer, (size_t)body->length - buffer->len);
+}
+
 static enum proxy_action read_request(struct proxy_request *r, const struct body_growth *body)
 {
     struct proxy_upload *u = &r->upload;
@@ -103,9 +110,7 @@ static enum proxy_action read_request(struct proxy_request *r, const struct body
         u->may_send = true;
         if (u->buffer.max < body->max + PROXY_WINDOW)
             u->buffer.max = body->max + PROXY_WINDOW;
-        /* Growing would copy the body once more. */
-        if (body->length > 0 && body->length <= RESERVE_MAX)
-            (void)!buf_reserve(&u->buffer, (size_t)body->length);
+        reserve_known_length(&u->buffer, body);
         restart_body_timer(r);
     }
     proxy_upload_grant(r, module_memory_window(r, body));
@@ -254,8 +259,10 @@ enum proxy_action module_buffer_response(struct proxy_request *r)
     const enum body_budget_state state = module_memory_reserve(r, &body);
     if (state == BODY_BUDGET_REJECTED)
         return module_memory_reject(r);
-    if (state == BODY_BUDGET_GRANTED)
+    if (state == BODY_BUDGET_GRANTED) {
+        reserve_known_length(&response->buffer, &body);
         proxy_attempt_grant(r, module_memory_window(r, &body));
+    }
     return PROXY_SUSPEND;
 }
 
