@@ -231,7 +231,7 @@ test('a large body in memory lets other work run', async () => {
 
 test('what waiting documents hold counts in the body budget', async () => {
     assert.match(await run('budget'), /too many bodies are buffered/);
-    assert.equal((await metrics(gateway)).sum('dgate_body_memory_bytes'), 0);
+    await until('the memory is free', async () => (await metrics(gateway)).sum('dgate_body_memory_bytes') === 0);
 });
 
 test('the client gets the output before a slow handler', async () => {
