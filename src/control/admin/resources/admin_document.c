@@ -7,7 +7,6 @@
 #include "control/admin/resources/admin_patch.h"
 #include "control/admin/resources/admin_stored.h"
 #include "core/codec/json/json_access.h"
-#include "core/codec/json/json_exact.h"
 #include "state/change/apply/change_visibility.h"
 #include "state/change/stored_resource.h"
 #include "state/store/store.h"
@@ -113,16 +112,6 @@ void admin_document_get(struct admin_request *rq)
     store_read_close(read);
 }
 
-/* Returns false after responding if the parsed body has a number that a document cannot keep. */
-static bool keeps_numbers(struct admin_request *rq)
-{
-    struct err e = {0};
-    if (json_exact_check(buf_str(&rq->body), &e) == ERR_OK)
-        return true;
-    admin_response_error(rq, ADMIN_CODE_INVALID_BODY, "%s", e.msg);
-    return false;
-}
-
 /* Adds the address to body and authorizes the write. Takes ownership of body, which may be NULL.
  * Returns NULL after responding. */
 static json_t *with_address(struct admin_request *rq, json_t *body, struct model_problems *problems)
@@ -133,7 +122,7 @@ static json_t *with_address(struct admin_request *rq, json_t *body, struct model
     admin_input_set(rq, body, "id", given.id, problems);
     admin_input_set_ns(rq, body, rq->part_count == 3 ? given.ns : (struct str){0}, problems);
     admin_input_set(rq, body, "collection", given.collection, problems);
-    if (admin_authz_body(rq, body) && keeps_numbers(rq))
+    if (admin_authz_body(rq, body) && admin_input_keeps_numbers(rq))
         return body;
     json_decref(body);
     model_problems_finish(problems);

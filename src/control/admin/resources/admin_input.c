@@ -11,6 +11,7 @@
 #include "control/admin/admin_response.h"
 #include "control/admin/resources/admin_change.h"
 #include "core/codec/json/json_access.h"
+#include "core/codec/json/json_exact.h"
 #include "state/change/stored_resource.h"
 
 enum { SHOWN_MAX = 100 };
@@ -129,6 +130,15 @@ static bool read_replaced(struct admin_request *rq, const json_t *body, bool kee
     }
     store_read_close(read);
     return true;
+}
+
+bool admin_input_keeps_numbers(struct admin_request *rq)
+{
+    struct err e = {0};
+    if (json_exact_check(buf_str(&rq->body), &e) == ERR_OK)
+        return true;
+    admin_response_error(rq, ADMIN_CODE_INVALID_BODY, "%s", e.msg);
+    return false;
 }
 
 void admin_input_put(struct admin_request *rq, json_t *body, struct model_problems *problems)

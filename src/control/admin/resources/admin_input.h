@@ -20,6 +20,9 @@ void admin_input_set_ns(const struct admin_request *rq, json_t *body, struct str
 struct str admin_input_string(const json_t *body, const char *field, struct str fallback,
                               struct model_problems *problems);
 
+/* Returns false after responding if the parsed body has a number that the store cannot keep. */
+bool admin_input_keeps_numbers(struct admin_request *rq) __attribute__((warn_unused_result));
+
 /* Decodes body as a resource of rq's kind. If there are problems, including earlier ones, it
  * responds with them and returns NULL. Takes ownership of body and finishes problems. stored
  * supplies the hidden fields; it may be NULL. */

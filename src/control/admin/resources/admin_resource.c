@@ -94,7 +94,7 @@ static json_t *parse_body(struct admin_request *rq, struct model_problems *probl
     admin_input_set(rq, body, "name", path_name(rq), problems);
     if (model_kind_has_namespace(rq->kind))
         admin_input_set_ns(rq, body, rq->part_count > 1 ? rq->parts[0] : (struct str){0}, problems);
-    if (admin_authz_body(rq, body))
+    if (admin_authz_body(rq, body) && admin_input_keeps_numbers(rq))
         return body;
     json_decref(body);
     model_problems_finish(problems);
