@@ -213,9 +213,9 @@ void harness_open(struct harness *s, const struct config *config)
                                      .message_max = (size_t)config->limits.pubsub_message_max,
                                      .backlog_max = (size_t)config->limits.pubsub_backlog});
     const struct script_limits limits = script_setup_limits(&config->limits);
-    struct fetch_options fetch = http_setup_fetch(config, s->resolver);
-    fetch.deny_listeners = s->denied;
-    open_sockets(s, &fetch);
+    s->fetch = http_setup_fetch(config, s->resolver);
+    s->fetch.deny_listeners = s->denied;
+    open_sockets(s, &s->fetch);
     const struct script_host host = {.user = s,
                                      .state = on_state,
                                      .state_sync = on_state_now,
@@ -231,7 +231,7 @@ void harness_open(struct harness *s, const struct config *config)
                                      .log = on_log,
                                      .running = on_running,
                                      .sockets = s->sockets,
-                                     .fetch = &fetch};
+                                     .fetch = &s->fetch};
     s->vm = script_vm_create(s->loop, &limits, &host, host_bindings_table());
     s->state.clock = script_vm_clock(s->vm);
 }

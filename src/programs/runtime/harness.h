@@ -5,6 +5,7 @@
 #define PROGRAMS_RUNTIME_HARNESS_H
 
 #include "config/file/config.h"
+#include "http/fetch/fetch.h"
 #include "programs/runtime/memory_state.h"
 #include "proxy/policies/cache/cache_api.h"
 #include "proxy/setup/module_cache.h"
@@ -32,11 +33,15 @@ struct harness {
     struct resolver *resolver;
     struct tcp_client_pool *sockets; /* NULL in server mode */
     struct http_client *client;      /* for real upstreams */
-    uint64_t entries;                /* counts entries into and exits from JavaScript */
+    struct fetch_options fetch;
+    uint64_t entries; /* counts entries into and exits from JavaScript */
     /* Serves "dgate/tool". Set it before harness_open(). */
     void (*tool)(void *user, struct str args, script_state_done done, void *done_user);
     void *tool_user;
     const struct protected_listener *denied; /* set before harness_open(); borrowed, may be NULL */
+    /* Routes enforce their limits, cache responses and call identity providers, with the tables of
+     * cache.node. Do not call harness_clear() then. */
+    bool is_gateway;
 };
 
 /* Initializes a zeroed harness, in which tool, tool_user and denied may be set. Borrows config.

@@ -6,6 +6,7 @@
 #include "config/model/policies/policies.h"
 #include "config/routing/known_mistakes.h"
 #include "config/routing/router.h"
+#include "core/base/container.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
@@ -13,6 +14,8 @@
 #include "http/client/http_client.h"
 #include "programs/runtime/compiler_client.h"
 #include "programs/runtime/harness_countries.h"
+#include "programs/runtime/harness_jwks.h"
+#include "programs/runtime/server_mode.h"
 #include "proxy/catalog/catalog.h"
 #include "proxy/catalog/catalog_route.h"
 #include "proxy/policies/policy_table.h"
@@ -38,6 +41,8 @@ struct harness_route {
     struct catalog *catalog;
     struct proxy *proxy;
     struct http_client *memory;  /* NULL: upstreams are real */
+    struct http_client by_host;  /* selects memory or the real client */
+    struct harness_jwks *jwks;   /* NULL without is_gateway */
     struct exchanges requests;   /* client exchanges */
     struct exchanges upstreams;  /* active in-memory upstream exchanges */
     struct exchanges unreported; /* those that harness_route_next_upstream() has not yet returned */
@@ -57,7 +62,7 @@ static void warn_of(const char *prefix, const char *name)
              prefix, name);
 }
 
-/* A harness has no ports, and no shared memory for counts. */
+/* A harness has no ports, and usually no shared memory for counts. */
 static void warn_of_ignored(const struct model_resource *r)
 {
     const bool is_route = r->kind == MODEL_ROUTE;
@@ -78,8 +83,8 @@ static void warn_of_ignored(const struct model_resource *r)
     }
 }
 
-static struct model_resource *decode_resource(enum model_kind kind, const json_t *fields,
-                                              const char *name, json_t *more,
+static struct model_resource *decode_resource(const struct harness *s, enum model_kind kind,
+                                              const json_t *fields, const char *name, json_t *more,
                                               struct model_problems *problems)
 {
     json_t *all = json_is_object(fields) ? json_deep_copy(fields) : json_object();
@@ -88,7 +93,7 @@ static struct model_resource *decode_resource(enum model_kind kind, const json_t
     (void)json_object_update_new(all, more);
     struct model_resource *r = model_decode(kind, all, MODEL_FROM_API, NAMESPACE, "", problems);
     json_decref(all);
-    if (r != NULL)
+    if (r != NULL && !s->is_gateway)
         warn_of_ignored(r);
     return r;
 }
@@ -99,8 +104,8 @@ static const char *service_name(const json_t *service)
     return name != NULL ? name : SERVICE_NAME;
 }
 
-static struct model_resource *make_route(const json_t *fields, const json_t *service,
-                                         const struct source_list *modules,
+static struct model_resource *make_route(const struct harness *s, const json_t *fields,
+                                         const json_t *service, const struct source_list *modules,
                                          struct model_problems *problems)
 {
     json_t *names = json_array();
@@ -113,7 +118,7 @@ static struct model_resource *make_route(const json_t *fields, const json_t *ser
         json_put(more, "methods", json_pack("[s]", "*"));
     if (service != NULL)
         json_put(more, "service", json_string(service_name(service)));
-    return decode_resource(MODEL_ROUTE, fields, ROUTE_NAME, more, problems);
+    return decode_resource(s, MODEL_ROUTE, fields, ROUTE_NAME, more, problems);
 }
 
 /* Checks the schemas of a policy section, as a server does. */
@@ -199,13 +204,13 @@ static bool check_mistakes(const struct model_resource *route, const struct mode
 static bool fill_catalog(struct harness_route *r, const json_t *fields, const json_t *service,
                          const struct source_list *modules, struct model_problems *problems)
 {
-    struct model_resource *route = make_route(fields, service, modules, problems);
+    struct model_resource *route = make_route(r->harness, fields, service, modules, problems);
     struct model_resource *ns =
-        decode_resource(MODEL_NAMESPACE, NULL, NAMESPACE, json_object(), problems);
-    struct model_resource *s =
-        service != NULL
-            ? decode_resource(MODEL_SERVICE, service, SERVICE_NAME, json_object(), problems)
-            : NULL;
+        decode_resource(r->harness, MODEL_NAMESPACE, NULL, NAMESPACE, json_object(), problems);
+    struct model_resource *s = service != NULL
+                                   ? decode_resource(r->harness, MODEL_SERVICE, service,
+                                                     SERVICE_NAME, json_object(), problems)
+                                   : NULL;
     if (route == NULL || ns == NULL || (s == NULL && service != NULL) ||
         !check_mistakes(route, s, problems) || !check_policy(r->harness, route, problems) ||
         (fields != NULL && !check_chain(route, modules, problems))) {
@@ -293,8 +298,9 @@ bool harness_route_add_services(struct harness_route *r, const json_t *services,
                                 struct model_problems *problems)
 {
     for (size_t i = 0; i < json_array_size(services); i++) {
-        struct model_resource *s = decode_resource(MODEL_SERVICE, json_array_get(services, i),
-                                                   SERVICE_NAME, json_object(), problems);
+        struct model_resource *s =
+            decode_resource(r->harness, MODEL_SERVICE, json_array_get(services, i), SERVICE_NAME,
+                            json_object(), problems);
         if (s == NULL)
             return false;
         catalog_put(r->catalog, s);
@@ -306,7 +312,7 @@ bool harness_route_set_namespace(struct harness_route *r, const json_t *fields,
                                  struct model_problems *problems)
 {
     struct model_resource *ns =
-        decode_resource(MODEL_NAMESPACE, fields, NAMESPACE, json_object(), problems);
+        decode_resource(r->harness, MODEL_NAMESPACE, fields, NAMESPACE, json_object(), problems);
     if (ns == NULL)
         return false;
     catalog_put(r->catalog, ns);
@@ -332,6 +338,22 @@ static uint64_t revision(void *user, struct str key)
     return state->secrets_revision;
 }
 
+static struct exchange *open_by_host(struct http_client *c, const struct http_client_request *q)
+{
+    const struct harness_route *r = container_of(c, struct harness_route, by_host);
+    const bool is_in_memory = str_eq(q->host, STR(HARNESS_ROUTE_MEMORY_HOST));
+    return http_client_open(is_in_memory ? r->memory : r->harness->client, q);
+}
+
+static struct http_client *client_of(struct harness_route *r)
+{
+    static const struct http_client_impl by_host = {.open = open_by_host};
+    if (r->memory == NULL)
+        return r->harness->client;
+    r->by_host.impl = &by_host;
+    return r->harness->is_gateway ? &r->by_host : r->memory;
+}
+
 static void open_proxy(struct harness_route *r)
 {
     const struct config *c = r->harness->config;
@@ -346,8 +368,14 @@ static void open_proxy(struct harness_route *r)
     if (r->harness->quotas != NULL)
         options.quotas.table = node_segment_quotas(r->harness->quotas);
     options.quotas.clock = script_vm_clock(r->harness->vm);
-    struct http_client *client = r->memory != NULL ? r->memory : r->harness->client;
-    r->proxy = proxy_create(r->harness->loop, r->catalog, client, &options);
+    if (r->harness->is_gateway) {
+        options.node = r->harness->cache.node;
+        r->jwks = harness_jwks_create(r->harness->loop, &r->harness->fetch);
+        options.call_control = harness_jwks_call;
+        options.call_control_user = r->jwks;
+        options.read_resource = server_mode_is_on() ? server_mode_read_resource : NULL;
+    }
+    r->proxy = proxy_create(r->harness->loop, r->catalog, client_of(r), &options);
 }
 
 struct harness_route *harness_route_create(struct harness *s, const json_t *fields,
@@ -398,6 +426,7 @@ void harness_route_destroy(struct harness_route *r)
         harness_route_release(r, r->requests.v[0]);
     while (harness_route_pump(r)) {
     }
+    harness_jwks_destroy(r->jwks);
     proxy_destroy(r->proxy);
     vec_finish(&r->targets);
     vec_finish(&r->requests);

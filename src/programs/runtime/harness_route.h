@@ -7,6 +7,9 @@
 #include "programs/runtime/harness.h"
 #include "programs/runtime/sources.h"
 
+/* With harness.is_gateway, only this host is in memory. Policies reach the others. */
+#define HARNESS_ROUTE_MEMORY_HOST "echo.invalid"
+
 struct harness_route;
 
 /* Creates a route. fields are a route's admin API fields, without namespace, service and modules;

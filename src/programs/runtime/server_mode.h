@@ -4,7 +4,10 @@
 #define PROGRAMS_RUNTIME_SERVER_MODE_H
 
 #include "config/file/config.h"
+#include "core/base/buf.h"
 #include "core/base/err.h"
+
+struct model_ref;
 
 bool server_mode_is_on(void);
 
@@ -12,6 +15,10 @@ bool server_mode_is_on(void);
  * compiler client or thread. After an error the caller must exit. */
 enum err_code server_mode_enter(const struct config *c, struct err *e)
     __attribute__((warn_unused_result));
+
+/* For proxy_options.read_resource in a run on a stored route. It queries the server through
+ * standard input (control/admin/ops/admin_workbench_lookup.h), and blocks until the response. */
+enum err_code server_mode_read_resource(void *user, const struct model_ref *ref, struct buf *out);
 
 /* In server mode, logs that the module does not get this stored secret. NULL: all, as in env. */
 void server_mode_note_withheld(const char *secret);

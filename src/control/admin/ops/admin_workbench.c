@@ -16,6 +16,7 @@
 #include "control/admin/admin_request.h"
 #include "control/admin/admin_response.h"
 #include "control/admin/admin_share.h"
+#include "control/admin/ops/admin_workbench_lookup.h"
 #include "control/admin/ops/admin_workbench_output.h"
 #include "control/admin/ops/admin_workbench_route.h"
 #include "control/admin/resources/admin_input.h"
@@ -51,8 +52,10 @@ struct admin_workbench {
     struct {
         VEC_OF(char *);
     } args;
-    json_t *files;   /* of the modules, by name */
-    json_t *skipped; /* policies of the route */
+    json_t *files;    /* of the modules, by name */
+    json_t *policies; /* those of the route that run; NULL: no route */
+    json_t *skipped;  /* the names of the others */
+    struct admin_workbench_lookup *lookup;
 };
 
 /* --- the temporary directory --- */
@@ -85,7 +88,9 @@ static void free_workbench(struct admin_workbench *w)
         free(w->args.v[i]);
     vec_finish(&w->args);
     json_decref(w->files);
+    json_decref(w->policies);
     json_decref(w->skipped);
+    admin_workbench_lookup_destroy(w->lookup);
     timeout_finish(&w->timeout);
     w->rq->workbench = NULL;
     free(w);
@@ -267,9 +272,16 @@ static void on_timeout(struct timeout *t)
 
 static bool start(struct admin_workbench *w, const char *program, struct err *e)
 {
+    int in = -1;
+    if (w->policies != NULL) {
+        w->lookup = admin_workbench_lookup_create(w->admin->options.loop, w->admin->options.store,
+                                                  admin_request_ns(w->rq), w->policies, &in, e);
+        if (w->lookup == NULL)
+            return false;
+    }
     const int out = open_output(w, "out");
     const int log = open_output(w, "log");
-    const int fds[] = {-1, out, log};
+    const int fds[] = {in, out, log};
     char sandbox[2 * PATH_SIZE]; /* programs/runtime/server_mode.h */
     (void)snprintf(sandbox, sizeof(sandbox), "DGATE_SANDBOX_DIR=%s", w->folder);
     const char *const env[] = {sandbox, NULL};
@@ -285,10 +297,10 @@ static bool start(struct admin_workbench *w, const char *program, struct err *e)
     };
     const bool ok =
         out >= 0 && log >= 0 && child_spawn(w->admin->options.loop, &spec, &w->child, e) == ERR_OK;
-    if (out >= 0)
-        (void)close(out);
-    if (log >= 0)
-        (void)close(log);
+    for (size_t i = 0; i < ARRAY_LEN(fds); i++) {
+        if (fds[i] >= 0)
+            (void)close(fds[i]);
+    }
     return ok;
 }
 
@@ -369,6 +381,7 @@ static void write_route(struct stored_route *s, struct str name)
         admin_lookup_read(s->read, &(struct model_ref){.kind = MODEL_NAMESPACE, .name = home});
     json_auto_t *fields =
         admin_workbench_route_describe(route, ns, provide_module, s, s->w->skipped);
+    s->w->policies = json_incref(json_object_get(json_object_get(fields, "route"), "policies"));
     struct buf text;
     buf_init(&text, s->w->admin->options.body_max);
     if (!json_text_write(&text, fields) || !write_file(s->w, "route.json", buf_str(&text)))

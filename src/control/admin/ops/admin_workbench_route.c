@@ -1,5 +1,6 @@
 #include "control/admin/ops/admin_workbench_route.h"
 
+#include "config/model/fields/fields.h"
 #include "config/model/modules/guard_modules.h"
 #include "config/model/policies/policies_module.h"
 #include "core/base/container.h"
@@ -7,7 +8,8 @@
 
 /* The user has chosen the route, so hosts, conditions and listeners do not apply. */
 static const char *const COPIED_FIELDS[] = {
-    "paths", "methods", "stripPath", "preserveHost", "rawPath", "rawPathFallback", "maxRequestBody",
+    "name",         "paths",   "methods",         "stripPath",
+    "preserveHost", "rawPath", "rawPathFallback", "maxRequestBody",
 };
 
 struct description {
@@ -21,20 +23,21 @@ static void on_reference(void *user, enum model_kind kind, const char *name, con
 {
     bool *needs_server = user;
     (void)name;
-    (void)path;
-    *needs_server = *needs_server || kind != MODEL_MODULE;
+    *needs_server =
+        *needs_server || (kind != MODEL_MODULE && !str_starts(str_of(path), STR("auth.")));
 }
 
-/* A run has no stored resources, no files and no other processes. */
+/* A run has no files and no sessions. Of the stored resources, it reads only those that
+ * authenticate a caller, because other policies would send a secret to the test's upstream. */
 static bool needs_server(const char *name, json_t *section)
 {
     json_auto_t *alone = json_pack("{s:O}", name, section);
     const struct policies_table table = policies_fields();
-    bool needs = false;
+    bool needs = policies_value_at(alone, "auth.login") != NULL;
     policies_each_reference(alone, on_reference, &needs);
     for (size_t i = 0; !needs && i < table.n; i++) {
         const struct policies_field *f = &table.v[i];
-        needs = (f->needs_server || f->is_directory) && policies_value_at(alone, f->path) != NULL;
+        needs = f->is_directory && policies_value_at(alone, f->path) != NULL;
     }
     return needs;
 }
@@ -88,6 +91,13 @@ static void add_guards(const struct description *d, const struct model_route *ro
     }
 }
 
+static void copy_field(json_t *fields, const json_t *shown, const char *name)
+{
+    const json_t *value = json_object_get(shown, name);
+    if (value != NULL)
+        json_put_shared(fields, name, value);
+}
+
 json_t *admin_workbench_route_describe(const struct model_resource *route,
                                        const struct model_resource *ns,
                                        admin_workbench_route_module_fn provide, void *user,
@@ -97,16 +107,16 @@ json_t *admin_workbench_route_describe(const struct model_resource *route,
     json_auto_t *shown = model_encode(route, MODEL_TO_LOG);
     json_t *fields = json_pack("{s:o}", "policies", d.policies);
     json_t *inherited = json_object();
-    for (size_t i = 0; i < ARRAY_LEN(COPIED_FIELDS); i++) {
-        const json_t *value = json_object_get(shown, COPIED_FIELDS[i]);
-        if (value != NULL)
-            json_put_shared(fields, COPIED_FIELDS[i], value);
-    }
+    for (size_t i = 0; i < ARRAY_LEN(COPIED_FIELDS); i++)
+        copy_field(fields, shown, COPIED_FIELDS[i]);
+    for (const struct fields_field *f = NULL; fields_next(MODEL_ROUTE, FIELDS_LIMITS, &f);)
+        copy_field(fields, shown, f->name);
     add_policies(&d, route->route.policies, json_object_get(shown, "policies"), NULL);
     add_modules(&d, &route->route.modules, NULL, shown, fields);
     add_guards(&d, &route->route, shown, fields);
     if (ns != NULL) {
         json_auto_t *shown_ns = model_encode(ns, MODEL_TO_LOG);
+        copy_field(inherited, shown_ns, "rateLimits");
         add_policies(&d, ns->namespace.policies, json_object_get(shown_ns, "policies"),
                      route->route.policies);
         add_modules(&d, &ns->namespace.modules, &route->route.skip_modules, shown_ns, inherited);

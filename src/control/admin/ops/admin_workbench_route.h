@@ -8,7 +8,7 @@
 typedef const char *(*admin_workbench_route_module_fn)(void *user, const char *name);
 
 /* Returns a new object for "dgate-runtime run --route", without the values of hidden fields. ns may
- * be NULL. Policies that need more than modules are left out, and their names appended to skipped. */
+ * be NULL. Policies that cannot run there are left out, and their names appended to skipped. */
 json_t *admin_workbench_route_describe(const struct model_resource *route,
                                        const struct model_resource *ns,
                                        admin_workbench_route_module_fn provide, void *user,

@@ -234,7 +234,7 @@ static void create_route(struct run *r, json_t *fields, const struct source_list
 {
     const bool echoes = r->has_echo && r->upstream == NULL &&
                         (may_forward(own) || (r->given != NULL && own->n == 0));
-    const char *url = echoes ? "http://echo.invalid" : r->upstream;
+    const char *url = echoes ? "http://" HARNESS_ROUTE_MEMORY_HOST : r->upstream;
     json_auto_t *service = url != NULL ? json_pack("{s:[s]}", "urls", url) : NULL;
     if (url == NULL)
         (void)json_object_del(fields, "stripPath");
@@ -269,6 +269,7 @@ static int make_route(struct run *r)
     json_auto_t *fields = json_pack("{s:[o]}", "paths", json_text_string(r->pattern));
     int status = ARGUMENTS_FAILED;
     r->harness.denied = deny_list_chain(&r->denied);
+    r->harness.is_gateway = r->given != NULL;
     harness_open(&r->harness, r->config);
     hang_guard_set((uint64_t)r->config->limits.hang_cpu_ms);
     const bool is_seeded = request_options_seed_state(&r->request, &r->harness.state);
