@@ -59,6 +59,8 @@ const STORED = /^(collection|document|domain|history|listener|module|namespace|r
 
 /** A string body is sent as it is. */
 export async function call<T>(method: string, path: string, body?: unknown, headers?: Record<string, string>, abort?: AbortSignal): Promise<ApiResponse<T> & { etag: string }> {
+    // A browser would resolve such a segment, and so address another resource.
+    if (/^[^?]*\/\.\.?([/?]|$)/.test(path)) throw new Error('A browser cannot address the names "." and "..". Use another name, or the CLI.');
     const response = await send(method, `api/v1/${path}`, body === undefined || typeof body === 'string' ? body : jsonText(body), headers, abort);
     if (!response.ok) throw await errorOf(response);
     const text = await response.text();

@@ -29,7 +29,7 @@ export function ClusterPage() {
         });
     }, []);
     const c = cluster.value;
-    if (c === undefined) return <div class="page"><p>This server is not part of a cluster.</p></div>;
+    if (c === undefined) return <><header><h1>Cluster</h1></header><p class="page">This server is not part of a cluster.</p></>;
     return (
         <>
             <header><h1>Cluster</h1></header>

@@ -5,7 +5,7 @@ import { ConfirmDialog, ErrorBox, notify } from './components.js';
 import { EditForm, problemsOf, useEdit, type Version } from './editing.js';
 import { ago } from './format.js';
 import { jsonText } from './json.js';
-import { resources } from './lists.js';
+import { resources, versionOf } from './lists.js';
 import { queryOf } from './use_api.js';
 
 const PAGE_SIZE = 100;
@@ -17,17 +17,19 @@ export function Documents({ collection }: { collection: Fields }) {
     const [documents, setDocuments] = useState<Fields[]>([]);
     const [count, setCount] = useState(0);
     const [error, setError] = useState<unknown>();
-    const read = async (offset: number) => {
-        try {
-            const page = await get<Fields[]>(`document?collection=${encodeURIComponent(name)}&namespace=${encodeURIComponent(namespace)}&limit=${PAGE_SIZE}&offset=${offset}`);
-            setDocuments(all => [...all.slice(0, offset), ...page.data]);
-            setCount(page.count ?? 0);
-        } catch (e) {
-            setError(e);
-        }
-    };
+    const [wanted, setWanted] = useState(PAGE_SIZE);
     const isPrivate = collection.visibility === 'private';
-    useEffect(() => void (isPrivate || read(0)), [namespace, name, isPrivate]);
+    useEffect(() => {
+        let isCurrent = true;
+        const offsets = Array.from({ length: isPrivate ? 0 : Math.ceil(wanted / PAGE_SIZE) }, (_, i) => i * PAGE_SIZE);
+        Promise.all(offsets.map(offset => get<Fields[]>(`document?${queryOf({ namespace, collection: name })}&limit=${PAGE_SIZE}&offset=${offset}`))).then(pages => {
+            if (!isCurrent) return;
+            setDocuments(pages.flatMap(page => page.data));
+            setCount(pages[0]?.count ?? 0);
+            setError(undefined);
+        }, setError);
+        return () => void (isCurrent = false);
+    }, [namespace, name, isPrivate, wanted, versionOf('document')]);
     const link = (id: string) => `#/document/${encodePath(namespace, name, id)}`;
     return (
         <aside aria-label="Documents">
@@ -40,7 +42,7 @@ export function Documents({ collection }: { collection: Fields }) {
                     {documents.map(d => <li key={String(d.id)}><a href={link(String(d.id))}>{String(d.id)}</a> <code class="cut faint">{jsonText(d.data)}</code></li>)}
                 </ul>
             )}
-            {documents.length < count && <button type="button" onClick={() => read(documents.length)}>Load more</button>}
+            {documents.length < count && <button type="button" onClick={() => setWanted(documents.length + PAGE_SIZE)}>Load more</button>}
         </aside>
     );
 }

@@ -93,15 +93,18 @@ function responseFault({ health, failure, expected }: RouteStatus): Fault | unde
     return { level: health === 'failing' ? 'bad' : 'poor', text: failure ? `${health}: ${failure.reason}` : health, time: failure?.time };
 }
 
-/** The faults of routes whose upstream fails, by namespace and upstream URL. */
+/** The faults of routes whose upstream fails, by namespace, service and URL. A route whose module chooses has the service ''. */
 const upstreamFaults = computed(() => new Map([...routeStatuses.value.values()].flatMap(s => {
-    const { source, upstream, reason } = s.failure ?? {};
-    return source === 'upstream' && upstream && s.health !== 'rejecting' ? [[keyOf(s.namespace, upstream), { level: 'poor', text: `route ${displayName('route', s.namespace, s.name)}: ${reason}` } as Fault] as const] : [];
+    const { source, upstream, reason, time } = s.failure ?? {};
+    if (source !== 'upstream' || !upstream || s.health === 'rejecting' || !responseFault(s)) return [];
+    const fault: Fault = { level: 'poor', time, text: `route ${displayName('route', s.namespace, s.name)}: ${reason}` };
+    const names = s.targets?.flatMap(t => t.service ?? []) ?? [];
+    return (names.length > 0 ? names : ['']).map(name => [keyOf(s.namespace, `${name} ${upstream}`), fault] as const);
 })));
 
 export function faultOf(kind: string, r: Fields, status?: RouteStatus): Fault | undefined {
     const key = keyOf(namespaceOf(r), nameOf(r));
-    if (kind === 'service') return services.value.get(key) ?? healthOf(r)?.urls.map(u => upstreamFaults.value.get(keyOf(namespaceOf(r), u.url))).find(Boolean);
+    if (kind === 'service') return services.value.get(key) ?? healthOf(r)?.urls.flatMap(u => [nameOf(r), ''].map(name => upstreamFaults.value.get(keyOf(namespaceOf(r), `${name} ${u.url}`)))).find(Boolean);
     if (kind === 'module') return modules.value.get(key);
     if (status?.targets?.length === 0) return { level: 'bad', text: 'no service or module configured' };
     const serviceFault = backendsOf(r).map(b => b.service && services.value.get(keyOf(b.service.namespace, b.service.name))).find(Boolean);

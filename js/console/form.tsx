@@ -10,7 +10,7 @@ import { PolicyCards } from './policy_cards.js';
 import { canBeDisabled, isUnset, REDACTED, labelOf, listSchemaOf, sectionOf, shapeOf, type Schema } from './schema.js';
 import { FileLine } from './source.js';
 import { duration } from './format.js';
-import { ExactNumber, InvalidInput, jsonText, numberOf, objectOf, parseJson } from './json.js';
+import { ExactNumber, InvalidInput, jsonText, numberOf, objectOf, parseTyped } from './json.js';
 
 export interface CommonProps {
     problems: Problem[];
@@ -113,7 +113,7 @@ function JsonText({ common, value, set }: { common: { 'aria-invalid': boolean };
     const onEdit = (next: string) => {
         setText(next);
         try {
-            set(next.trim() === '' ? undefined : parseJson<Json>(next));
+            set(next.trim() === '' ? undefined : parseTyped<Json>(next));
         } catch (e) {
             set(new InvalidInput(message(e), next));
         }

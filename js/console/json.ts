@@ -37,6 +37,18 @@ export function parseJson<T>(text: string): T {
     return JSON.parse(marked, (_, v) => (typeof v === 'string' && v.startsWith(MARK) ? new ExactNumber(v.slice(MARK.length)) : v)) as T;
 }
 
+/** Like parseJson(), for text from elsewhere than the API. It throws if that would drop a member. */
+export function parseTyped<T>(text: string): T {
+    const value = parseJson<T>(text);
+    const objects: Set<string>[] = [];
+    for (const [token, name, colon] of text.matchAll(/("[^"\\]*(?:\\.[^"\\]*)*")\s*(:?)|[{}]/g)) {
+        if (token === '{') objects.push(new Set());
+        else if (token === '}') objects.pop();
+        else if (colon && objects.at(-1)!.size === objects.at(-1)!.add(JSON.parse(name)).size) throw new SyntaxError(`${name} is given twice`);
+    }
+    return value;
+}
+
 export const jsonText = (value: unknown, indent?: number): string => JSON.stringify(value, null, indent)?.replace(MARKED, '$1');
 
 /** Input that has no JSON value yet. It blocks saving, and lets its field show the input again. */

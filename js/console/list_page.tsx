@@ -135,8 +135,11 @@ const FILTERS: Record<string, [title: string, test: (route: Fields) => boolean]>
 };
 
 export function ListPage({ kind }: { kind: Kind }) {
-    const [text, setText] = useState('');
-    const [filter, setFilter] = useState('');
+    // The browser's Back button returns to the search.
+    const kept = history.state?.author === me.value?.author ? history.state : undefined;
+    const [text, setText] = useState<string>(kept?.text ?? '');
+    const [filter, setFilter] = useState<string>(kept?.filter ?? '');
+    const keep = (change: object): void => history.replaceState({ author: me.value?.author, text, filter, ...change }, '');
     const list = resources(kind.name, kind.global ? '*' : selectedNamespace.value).value;
     const hasStats = KINDS_WITH_STATS.includes(kind.name);
     const isLive = hasStats && list.items.length > 0 && list.state !== 'loading'; // polling must not delay the rows
@@ -168,8 +171,8 @@ export function ListPage({ kind }: { kind: Kind }) {
         <>
             <header>
                 <h1>{kind.plural}</h1>
-                <input type="search" class="search" placeholder="Search" aria-label={`Search ${kind.plural.toLowerCase()}`} value={text} onInput={e => setText(e.currentTarget.value)} />
-                {kind.name === 'route' && <select class="filter" aria-label="Filter routes" value={filter} onChange={e => setFilter(e.currentTarget.value)}>{Object.entries(FILTERS).map(([id, [title]]) => <option value={id}>{title}</option>)}</select>}
+                <input type="search" class="search" placeholder="Search" aria-label={`Search ${kind.plural.toLowerCase()}`} value={text} onInput={({ currentTarget: { value } }) => { setText(value); keep({ text: value }); }} />
+                {kind.name === 'route' && <select class="filter" aria-label="Filter routes" value={filter} onChange={({ currentTarget: { value } }) => { setFilter(value); keep({ filter: value }); }}>{Object.entries(FILTERS).map(([id, [title]]) => <option value={id}>{title}</option>)}</select>}
                 {statsByKey && <NodeSelect />}
                 <span class="faint count" role="status">{text || filter ? `${rows.length} of ${total}` : total || ''}</span>
                 {canCreate(kind) && <a class="button main" href={`#/${kind.name}/new`}>New {kind.title}</a>}

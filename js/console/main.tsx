@@ -4,6 +4,7 @@ import { effect, signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import { finishLogout, selectedNamespace, whoAmI } from './account.js';
 import { canWriteAnywhere, hasRole, isEditorAnywhere, me, message, offline } from './api.js';
+import './focus.js';
 import { kindOf, nameOf } from './kinds.js';
 import { OverviewPage } from './overview_page.js';
 import { cluster, refreshCluster } from './nodes.js';
@@ -19,8 +20,16 @@ addEventListener('hashchange', () => {
     document.querySelector('main')?.scrollTo(0, 0);
 });
 
+function decoded(part: string): string {
+    try {
+        return decodeURIComponent(part);
+    } catch {
+        return part; // typed by hand, as in "50%"
+    }
+}
+
 /** '#/route/default/a%2Fb' is ['route', 'default', 'a/b']. */
-const partsOf = (hash: string) => (hash.replace(/^#?\/*/, '') || 'overview').split('/').filter(Boolean).map(decodeURIComponent);
+const partsOf = (hash: string) => (hash.replace(/^#?\/*/, '') || 'overview').split('/').filter(Boolean).map(decoded);
 
 /** Pages other than resource lists. */
 const otherPages: Record<string, { title: string; isOffered?: () => boolean }> = {

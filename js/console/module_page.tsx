@@ -14,7 +14,7 @@ import { ErrorBox } from './components.js';
 import { DeleteButton, ResourceFields, useResource } from './resource_page.js';
 import { FileNotice } from './source.js';
 import { decode, encode } from './format.js';
-import { jsonText, parseJson } from './json.js';
+import { jsonText, parseTyped } from './json.js';
 import { titleOf } from './policies.js';
 import { displayName, fileOf, routeTitle, runsModule } from './sites.js';
 import { FIRST_TEMPLATE } from './template_sources.js';
@@ -81,7 +81,7 @@ const shortLogLine = (line: string) => line.replace(/^\S+Z (\w+) +runtime \w+: /
 function TestResponse({ result }: { result: RunResult }) {
     let body = result.body ?? (result.bodyBase64 ? `${result.bodyBase64.length * 3 / 4} bytes` : '');
     try {
-        body = jsonText(parseJson(body), 2);
+        body = jsonText(parseTyped(body), 2);
     } catch {
         // not JSON: show it as it is
     }
@@ -140,7 +140,7 @@ function TestRequestForm({ namespace, modules, api, background, routes }: { name
                     <label>Body<textarea rows={3} spellcheck={false} value={request.body} onInput={set('body')} /></label>
                 </details>
             </form>
-            <p class="about">Runs the code in the editor, saved or not, in a separate process{upstream ? `; requests are proxied to ${upstream}` : '; an echo stands for the upstream'}.</p>
+            <p class="about">Runs the code in the editor, saved or not, in a separate process{upstream ? `; requests are proxied to ${upstream}` : '; an echo stands for the upstream'}.{route && ' It has its own limits and cache, which start empty.'}</p>
             {error !== undefined && <ErrorBox error={error} />}
             {result && <TestResponse result={result} />}
         </section>

@@ -1,9 +1,11 @@
 // Everyday work in the console: what all forms share, who owns their state, and what is shown as fact.
 import assert from 'node:assert/strict';
+import { createHmac } from 'node:crypto';
 import test, { after, before } from 'node:test';
 import { driveChromium, missing as skip } from '../lib/chromium.mjs';
-import { check, close, openConsole, write } from '../lib/console.mjs';
-import { freePort, Gateway, until } from '../lib/gateway.mjs';
+import { check, close, openConsole, WAIT, write } from '../lib/console.mjs';
+import { freePort, Gateway, until, withUpstream } from '../lib/gateway.mjs';
+import { mockProvider, signToken } from '../lib/mock_provider.mjs';
 
 const root = { Authorization: `Basic ${btoa('root:secret')}` };
 const PASSWORD = 'a long password';
@@ -97,9 +99,11 @@ test('every form keeps its edit when the user leaves, and Cancel discards it', {
     }
 });
 
-test('every form offers both versions after a conflict', { skip }, async () => {
+test("every form follows another client's change, and offers both versions after a conflict", { skip }, async () => {
     for (const form of STORED) {
         await open(form);
+        await api('PATCH', form.address, JSON.stringify(form.theirs).replace('theirs', 'news'));
+        await until(`${form.kind} shows the change`, () => page.locator(form.field).evaluate((e) => (e.closest('details')?.setAttribute('open', ''), e.value ?? e.textContent).includes('news')), WAIT, 200);
         await type(form);
         await api('PATCH', form.address, form.theirs);
         await page.locator('button.main').dispatchEvent('click');
@@ -124,7 +128,7 @@ test('every form offers both versions after a conflict', { skip }, async () => {
     await page.getByRole('link', { name: 'Cancel' }).click();
 });
 
-test('every form can save its edit after another client has deleted the resource', { skip }, async () => {
+test('every form can save its edit after another client has deleted the resource, and every list follows', { skip }, async () => {
     for (const form of STORED) {
         const address = form.address.replace(/[^/]+$/, 'gone');
         const own = { domain: { patterns: ['gone.localhost'] }, listener: { port: SPARE_PORT }, route: { paths: ['/gone'] } }[form.kind];
@@ -142,22 +146,56 @@ test('every form can save its edit after another client has deleted the resource
             await page.locator('button.main').dispatchEvent('click');
         }
         await until(`${form.kind} is saved`, async () => form.stored((await api('GET', address)).data) === form.text);
+        await page.evaluate(`location.hash = "#/${form.kind === 'document' ? 'collection/default/c' : form.kind}"`);
+        const link = page.locator(`main a[href="#/${address}"]`);
+        await link.waitFor();
+        await api('DELETE', address);
+        await link.waitFor({ state: 'detached' });
+    }
+});
+
+test('every JSON field keeps its digits and keys, or rejects the text', { skip }, async () => {
+    const EXACT = '{"const":[9007199254740993,0.30000000000000004,1.0]}';
+    const policies = { respond: { json: {} } };
+    const respond = { field: '[name="policies.respond.json"]', card: '[data-policy=respond] button:text-is("Edit")' };
+    const fields = [
+        { page: 'document/default/c/new', field: '#data', id: 'typed', address: 'document/default/c/typed', hasPositions: true },
+        { address: 'document/default/c/json', fields: { data: 1 }, field: '#data', hasPositions: true },
+        { address: 'collection/default/json', fields: {}, field: '[name=schema]' },
+        { address: 'route/default/json', page: 'route/default/json/policies', fields: { hosts: ['a.localhost'], paths: ['/json'], policies }, ...respond },
+        { address: 'namespace/json', fields: { policies }, ...respond },
+    ];
+    const rejected = [
+        ['{"const":{"item":"a",\n"item":"b"}}', /"item" is given twice/, /line 2 .*duplicate/],
+        ['{"const":\n 1234567890.123456789}', /number would lose precision/, /line 2 column 2: number would lose precision/],
+    ];
+    for (const { address, page: path = address, field, ...form } of fields) {
+        if (form.fields) await api('PUT', address, form.fields);
+        await go(path);
+        if (form.id) await page.locator('#id').fill(form.id);
+        if (form.card) await page.locator(form.card).dispatchEvent('click');
+        const save = (text) => page.locator(field).evaluate(async (e, value) => {
+            Object.assign(e, { value }).dispatchEvent(new Event('input'));
+            await new Promise((done) => setTimeout(done));
+            e.form.requestSubmit();
+        }, text);
+        for (const [text, error, positioned] of rejected) {
+            await save(text);
+            await page.locator('[role=alert]', { hasText: form.hasPositions ? positioned : error }).first().waitFor();
+        }
+        await save(EXACT);
+        await until(`${address} is saved`, async () => (await call('GET', address)).text.includes(EXACT));
+        await page.locator('a.button:text-is("Back")').waitFor();
         await api('DELETE', address);
     }
 });
 
-test('a document keeps its digits and keys, or is rejected at their place', { skip }, async () => {
-    await go('document/default/c/new');
-    await page.locator('#id').fill('typed');
-    for (const [text, error] of [['{"item":"a",\n"item":"b"}', /line 2 .*duplicate/], ['[1,\n 1234567890.123456789]', 'line 2 column 2: number would lose precision']]) {
-        await page.locator('#data').fill(text);
-        await button('Create document').click();
-        await see(error);
-    }
-    await page.locator('#data').fill('[9007199254740993, 0.30000000000000004, 1.5e300]');
-    await button('Create document').click();
-    await page.getByRole('heading', { name: 'typed' }).waitFor();
-    assert.match((await call('GET', 'document/default/c/typed')).text, /\[9007199254740993,0.30000000000000004,1.5e\+?300\]/);
+test('a private collection, and names that a browser cannot address', { skip }, async () => {
+    await api('POST', 'apply', { documents: [{ id: '..', collection: 'c', data: 1 }, { id: '50%', collection: 'c', data: 1 }] });
+    await go('document/default/c/..');
+    await see('A browser cannot address');
+    await go('document/default/c/50%');
+    await page.getByRole('heading', { name: '50%' }).waitFor();
 
     await go('document/default/private/new');
     await page.locator('#id').fill('unread');
@@ -167,22 +205,101 @@ test('a document keeps its digits and keys, or is rejected at their place', { sk
     await button('Create the collection callers').waitFor();
 });
 
-test('a write says that its route gets no request, and the status names targets and guards', async () => {
-    const put = async (name, fields) => String((await api('PUT', `route/default/${name}`, { service: 's', ...fields })).warnings ?? '');
-    await api('PUT', 'route/default/all', { hosts: ['b.localhost'], paths: ['/**'], service: 's' });
-    assert.match(await put('lost', { paths: ['/lost'] }), /route default\/lost: it gets no requests: route \S+ wins over it; give it the hosts of its site/);
-    await api('DELETE', 'route/default/all');
-    assert.equal(await put('lost', { paths: ['/lost'], tags: ['b.localhost reaches it'] }), '');
-    await api('DELETE', 'route/default/lost');
-
+test('every page says what the router does with a path', { skip }, async () => {
     await api('PUT', 'service/default/canary', { urls: ['http://127.0.0.1:2'], backupUrls: ['http://127.0.0.1:3'] });
-    await put('split', { hosts: ['a.localhost'], paths: ['/split'], policies: { split: { service: 'canary', percent: 100 } } });
     await api('PATCH', 'namespace/team', { policies: { respond: { status: 503 } } });
-    await api('PUT', 'route/team/closed', { paths: ['/'], policies: { static: false } });
-    const status = async (path) => (await api('GET', `route-status/${path}`)).data;
-    assert.deepEqual((await status('default/split')).targets, [{ service: 'canary', percent: 100 }]);
-    assert.deepEqual((await status('team/closed')).targets, [{ status: 503 }]);
-    assert.deepEqual((await status('default/a.localhost_deny')).guards, ['deny']);
+    const onA = (path, fields) => ({ hosts: ['a.localhost'], paths: [path], service: 's', ...fields });
+    const paths = [
+        { route: 'default/a.localhost_deny', host: 'a', path: '/deny/', target: UPSTREAM, access: 'Deny list' },
+        { route: 'default/split', fields: onA('/split', { policies: { split: { service: 'canary', percent: 100 } } }), host: 'a', path: '/split', target: 'canary (100 %): 127.0.0.1:2, 127.0.0.1:3 (backup)' },
+        { route: 'default/keyed', fields: onA('/keyed', { policies: { auth: { credentials: 'private', key: {} } } }), host: 'a', path: '/keyed', target: '127.0.0.1:1', access: 'API key', status: 401 },
+        { route: 'default/moved', fields: onA('/old', { service: undefined, policies: { redirect: { to: '/new', status: 307 } } }), host: 'a', path: '/old', target: 'redirect to /new', status: 307 },
+        { route: 'team/closed', fields: { paths: ['/closed'], policies: { static: false } }, host: 'team', path: '/closed', target: 'status 503', status: 503 },
+    ];
+    for (const { route, fields } of paths) if (fields) await api('PUT', `route/${route}`, fields);
+    await go('route');
+    for (const { route, target, access = 'Open' } of paths) {
+        const cells = page.locator(`tr:has(a[href="#/route/${route}"]) td`);
+        await cells.nth(1).filter({ hasText: target }).waitFor();
+        assert.deepEqual([await cells.nth(1).textContent(), await cells.nth(2).textContent()], [target, access]);
+    }
+    for (const { route, host, path, status, access = 'Open' } of paths) {
+        await go(`route/${route}`);
+        await see(`Served at http://${host}.localhost:${gateway.proxyPort}${path}`);
+        await page.locator('main > header .tag', { hasText: access }).waitFor();
+        if (status) assert.equal((await gateway.proxy(path, { headers: { Host: `${host}.localhost` } })).status, status, route);
+    }
+    await api('DELETE', 'route/default/keyed');
+});
+
+test('every write says that its route gets no request', { skip }, async () => {
+    const lost = { paths: ['/lost'], service: 's' };
+    const warningsOf = async (...request) => String((await api(...request)).warnings ?? '');
+    const submit = async () => {
+        await page.locator('button.main').dispatchEvent('click');
+        await page.locator('.notice button').waitFor();
+        return page.locator('.notice').evaluate((e) => (e.querySelector('button').click(), e.textContent));
+    };
+    const reached = () => api('PUT', 'route/default/lost', { ...lost, hosts: ['a.localhost'] });
+    const writes = {
+        PUT: () => warningsOf('PUT', 'route/default/lost', lost),
+        PATCH: () => reached().then(() => warningsOf('PATCH', 'route/default/lost', { hosts: null })),
+        apply: () => warningsOf('POST', 'apply', { routes: [{ name: 'lost', ...lost }] }),
+        async 'New route'() {
+            await go('route/new');
+            await page.locator('#site').selectOption('');
+            await page.locator('[name=target]').last().dispatchEvent('click');
+            await page.locator('#url').fill(`http://${UPSTREAM}`);
+            await page.locator('#path').fill('/lost');
+            return submit().finally(() => see('Not served at'));
+        },
+        async Settings() {
+            await reached();
+            await go('route/default/lost/settings');
+            await page.locator('[aria-label="Remove a.localhost"]').dispatchEvent('click');
+            return submit();
+        },
+    };
+    await api('PUT', 'route/default/all', { hosts: ['b.localhost'], paths: ['/**'], service: 's' });
+    for (const [name, write] of Object.entries(writes)) {
+        assert.match(await write(), /route default\/lost: it gets no requests: route \S+ wins over it; give it the hosts of its site/, name);
+        await api('DELETE', 'route/default/lost');
+    }
+    await api('DELETE', 'route/default/all');
+    assert.equal(await writes.PUT(), '', 'b.localhost reaches it');
+    await api('DELETE', 'route/default/lost');
+});
+
+test('a service shows the failures of its own routes, with their time', { skip }, () => withUpstream((req, res) => res.writeHead(500).end(), async (url) => {
+    await api('POST', 'apply', { services: ['erring', 'unused'].map((name) => ({ name, urls: [url] })), routes: [{ name: 'erring', hosts: ['a.localhost'], paths: ['/erring'], service: 'erring' }] });
+    await until('the route fails', async () => (await gateway.proxy('/erring', { headers: { Host: 'a.localhost' } }), (await api('GET', 'route-status/default/erring')).data.health === 'failing'));
+    await go('service');
+    const reason = (name) => page.locator(`tr:has(a[href="#/service/default/${name}"]) .reason`);
+    await reason('erring').filter({ hasText: /(ago|now): route erring: upstream responded with 500/ }).waitFor();
+    assert.equal(await reason('unused').count(), 0);
+}));
+
+test('the keyboard keeps its place when a control disappears, and Back keeps the search', { skip }, async () => {
+    const confirm = (name) => page.locator(`dialog button:text-is("${name}")`);
+    await go('service/default/unused');
+    await page.locator('[name=healthPath]').fill('/health');
+    await page.locator('[name="urls[1]"]').fill('http://127.0.0.1:1');
+    const remove = page.locator('main > header button');
+    const steps = [
+        [[page.locator('[aria-label="Remove http://127.0.0.1:1"]')], 'fieldset:focus-within [name="urls[0]"]'],
+        [[page.locator('button.main')], '.buttons:focus:has(a:text-is("Back"))'],
+        [[remove, confirm('Cancel')], 'main > header button:focus'],
+        [[remove, confirm('Delete')], 'main:focus:has(h1:text-is("Services"))'],
+    ];
+    for (const [controls, focused] of steps) {
+        for (const control of controls) await control.press('Enter');
+        await page.locator(focused).waitFor({ state: 'attached' });
+    }
+    await page.locator('.search').fill('erring');
+    await page.locator('tbody a', { hasText: 'erring' }).press('Enter');
+    await page.locator('main:focus form').waitFor();
+    await page.goBack();
+    assert.equal(await page.locator('.search').inputValue(), 'erring');
 });
 
 test('a new route joins a site, by keyboard alone, and pages follow the router', { skip }, async () => {
@@ -195,8 +312,6 @@ test('a new route joins a site, by keyboard alone, and pages follow the router',
     const press = (target) => tabTo(target).then(() => page.keyboard.press('Enter'));
     await api('PUT', 'module/default/quick', { payloadRaw: '// takes the name' });
     await go('route');
-    for (const [path, text] of [['/deny/**', 'Deny list'], ['/split', 'canary (100 %): 127.0.0.1:2, 127.0.0.1:3 (backup)']])
-        await page.getByRole('row').filter({ hasText: path }).getByRole('cell', { name: text }).first().waitFor();
     await page.reload();
     await press(page.getByRole('link', { name: 'Skip to the page' }));
     await page.locator('main:focus').waitFor();
@@ -267,11 +382,6 @@ test('Send shows the headers of middleware without a route, and follows the rout
     await page.getByLabel('Request path').fill('/api/users');
     await button('Send').click();
     await see('"url": "/users"');
-
-    const policies = { headers: { response: { set: { 'X-Policy': 'ran' } } }, cache: {} };
-    await api('PATCH', 'route/default/wrapped', { policies });
-    await button('Send').click();
-    await page.locator('.test-response', { hasText: /cannot run these policies of the route: Cache.*X-Policy: ran/is }).waitFor();
     await page.getByLabel('Route', { exact: true }).selectOption('Without a route');
     await button('Send').click();
     await see('"url": "/api/users"');
@@ -283,40 +393,92 @@ test('Send shows the headers of middleware without a route, and follows the rout
     await see(/^Median–$/);
 });
 
-test('a test request on a route gets what a client gets', async () => {
+const checkCookie = (req, res) => res.writeHead(req.headers.cookie === 'in' ? 200 : 401).end();
+
+test("Send shows what a client gets, and leaves the client's limits and cache alone", { skip }, (t) => withUpstream(checkCookie, async (authUrl) => {
     const stamp = (name) => `export const requestModifier = (ctx) => {
         const { headers } = ctx.request();
         headers.set("X-Seen", (headers.get("X-Seen") ?? "") + "${name}" + (ctx.options.n ?? "") + ",");
     };`;
-    const reply = (text) => `export const requestHandler = (ctx) => new Response(ctx.request().headers.get("X-Seen") + "${text}");`;
+    const reply = (text) => `export const requestModifier = (ctx) => ctx.request().headers.has("X-Next") || new Response(ctx.request().headers.get("X-Seen") + ctx.caller()?.name + " ${text}");`;
     const modules = {
         ...Object.fromEntries(['all', 'skipped', 'log'].map((name) => [name, stamp(name)])),
         gate: 'export const requestModifier = (ctx) => ctx.request().headers.has("X-Deny") ? new Response("no", { status: 403 }) : true;',
         reply: reply('stored'),
     };
-    await api('PUT', 'namespace/run', {});
+    const SECRET = 'k'.repeat(32);
+    await api('PUT', 'namespace/run', { rateLimits: { plan: { windows: ['7/1h'] } } });
     await api('PUT', 'domain/run/d', { patterns: ['run.localhost'] });
+    await api('PUT', 'collection/run/callers', { visibility: 'private' });
+    await api('PUT', 'secret/run/hmac', { data: SECRET });
+    await api('PUT', 'document/run/callers/jwt:app', { data: { caller: 'app', algorithm: 'HS256', secret: 'hmac' } });
     for (const [name, payloadRaw] of Object.entries(modules)) await api('PUT', `module/run/${name}`, { payloadRaw });
     await api('PATCH', 'namespace/run', { modules: [{ name: 'all', options: { n: 1 } }, 'skipped'], policies: { cors: { origins: ['https://app.example'] } } });
-    await api('PUT', 'route/run/r', {
-        paths: ['/r/{id}'], methods: ['GET'], guards: ['gate'], skipModules: ['skipped'], modules: [{ name: 'log', options: { n: 2 } }, 'reply'],
-        policies: { headers: { response: { set: { 'X-Policy': 'ran' } } } },
-    });
-    const run = (route, headers, text = 'stored') => call('POST', 'module-run?namespace=run', { route, modules: [{ name: 'reply', payloadRaw: reply(text) }], request: { path: '/r/7', headers } });
-    for (const [more, status] of [[{}, 200], [{ 'X-Deny': '1' }, 403]]) {
+    const issue = async (fields) => (await api('POST', 'credential', { namespace: 'run', collection: 'callers', ...fields })).data;
+    const { key } = await issue({ caller: 'acme', rateLimit: 5 });
+    await issue({ user: 'ada', password: PASSWORD });
+    const signed = [{ alg: 'HS256' }, { iss: 'app', aud: 'a', sub: 'bob', exp: 2 ** 32 }].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
+    const bearer = { Authorization: `Bearer ${signed}.${createHmac('sha256', SECRET).update(signed).digest('base64url')}` };
+
+    const provider = await mockProvider(t);
+    const auth = (methods) => ({ auth: { credentials: 'callers', ...methods } });
+    const routes = {
+        chain: { guards: ['gate'], skipModules: ['skipped'], modules: [{ name: 'log', options: { n: 2 } }, 'reply'], policies: { headers: { response: { set: { 'X-Policy': 'ran' } } } } },
+        callers: { policies: auth({ key: {}, basic: {}, jwt: { keyClaim: 'iss', audience: 'a' } }), rateLimit: 1, ratePeriod: '1h', limitBy: 'caller', sharedLimits: ['plan'], rateHeaders: 'legacy', maxConcurrent: 1 },
+        hmac: { policies: { auth: { jwt: { issuer: 'app', audience: 'a', secret: 'hmac' } } } },
+        issuer: { policies: { auth: { jwt: { issuer: provider.url, audience: 'a' } } } },
+        forward: { policies: { auth: { forward: { url: authUrl } } } },
+        cached: { service: 'up', policies: { cache: { ttl: '1h' } } },
+        secret: { policies: { headers: { request: { secrets: [{ name: 'X-Key', secret: 'hmac' }] } } } },
+    };
+    const cases = [
+        ['chain', {}, 200, 'all1,log2,undefined'],
+        ['chain', { 'X-Deny': '1' }, 403],
+        ['callers', { 'X-Api-Key': key }, 200, 'acme'],
+        ['callers', { 'X-Api-Key': `${key}x` }, 401],
+        ['callers', { Authorization: `Basic ${btoa(`ada:${PASSWORD}`)}` }, 200, 'ada'],
+        ['callers', bearer, 200, 'app'],
+        ['hmac', bearer, 200, 'bob'],
+        ['issuer', { Authorization: `Bearer ${signToken({ iss: provider.url, aud: 'a', sub: 'eve', exp: 2 ** 32 })}` }, 200, 'eve'],
+        ['forward', { Cookie: 'out' }, 401],
+        ['cached', { Cookie: 'in', 'X-Next': '1' }, 200],
+    ];
+    await api('PUT', 'service/run/up', { urls: [authUrl] });
+    for (const [name, fields] of Object.entries(routes)) await api('PUT', `route/run/${name}`, { paths: [`/${name}`], modules: ['reply'], ...fields });
+    await go('module/run/reply');
+    await write(page, page.locator(CODE), reply('draft'));
+    await page.getByText('Headers and body').click();
+    const send = async (route, headers) => {
+        await page.locator('[aria-label=Route]').selectOption(route);
+        await page.locator('[aria-label="Test request"] textarea').first().fill(Object.entries(headers).map((h) => h.join(': ')).join('\n'));
+        const [response] = await Promise.all([page.waitForResponse(/module-run/), page.locator('button:text-is("Send")').dispatchEvent('click')]);
+        const { data } = await response.json();
+        await page.locator('button:text-is("Send")').waitFor();
+        return { data, shown: await page.locator('.test-response').textContent() };
+    };
+    for (const [route, more, status, text = ''] of cases) {
         const headers = { Host: 'run.localhost', Origin: 'https://app.example', ...more };
-        const real = await gateway.proxy('/r/7', { headers });
-        const { data } = (await run('r', headers)).json;
-        assert.deepEqual([real.status, data.status, data.body, data.skippedPolicies], [status, status, real.text, undefined], String(data.log));
-        for (const name of ['X-Policy', 'Access-Control-Allow-Origin']) assert.equal(new Headers(data.headers).get(name), real.headers[name.toLowerCase()], name);
+        const { data, shown } = await send(route, headers);
+        const real = await gateway.proxy(`/${route}`, { headers });
+        const withoutId = (body) => body.replace(/[\da-f]{32}/, '');
+        assert.deepEqual([real.status, data.status, withoutId(data.body), data.skippedPolicies, data.log], [status, status, withoutId(real.text.replace('stored', 'draft')), undefined, []], route);
+        assert.ok(shown.startsWith(status) && shown.includes(text) && !real.text.includes('draft'), shown);
+        for (const name of ['X-Policy', 'Access-Control-Allow-Origin', 'WWW-Authenticate', 'X-RateLimit-Limit', 'Cache-Status']) {
+            const value = real.headers[name.toLowerCase()] ?? null;
+            assert.equal(new Headers(data.headers).get(name), value, `${route}: ${name}`);
+            assert.ok(value === null || shown.includes(name), shown);
+        }
+        if (route === 'callers' && status === 200) assert.ok(real.headers['x-ratelimit-limit'], 'the limit applies');
+        if (route === 'cached') assert.match(real.headers['cache-status'], /fwd=.*miss/);
     }
 
-    await api('PUT', 'secret/run/key', { data: 'k'.repeat(32) });
-    await api('PATCH', 'route/run/r', { policies: { cache: {}, auth: { jwt: { issuer: 'https://id.example', audience: 'a', secret: 'key' } } } });
-    const { data } = (await run('r', {}, 'unsaved')).json;
-    assert.deepEqual([data.body, data.skippedPolicies.sort()], ['all1,log2,unsaved', ['auth', 'cache']]);
-    assert.match((await run('split', {})).text, /expected the name of a route in namespace run/);
-});
+    const { shown } = await send('secret', { 'X-Next': '1' });
+    assert.match(shown, /cannot run these policies of the route: Headers.*"url": "\/secret"/s);
+    assert.ok(!shown.includes(SECRET));
+    await page.locator('a.button:text-is("Cancel")').dispatchEvent('click');
+    const foreign = await call('POST', 'module-run?namespace=run', { route: 'split', modules: [{ name: 'reply', payloadRaw: reply('') }], request: { path: '/' } });
+    assert.match(foreign.text, /expected the name of a route in namespace run/);
+}));
 
 test('drafts survive an expiry for the same account, and reach no other', { skip }, async () => {
     const typeAll = async (forms) => { for (const form of forms) await open(form).then(() => type(form)); };

@@ -275,6 +275,10 @@ test('in a cluster, each step of a login and its logout may reach another node',
     assert.equal((await whoAmI(first, session)).json.data.author, 'sso:ada');
     assert.equal((await api(session, 'DELETE', 'session', undefined, first)).status, 200);
     assert.equal((await whoAmI(second, session)).status, 401);
+
+    // A local account's session is not stored, so only its own node accepts it.
+    const local = sessionOf(await api(ROOT, 'POST', 'session', undefined, first));
+    assert.deepEqual([(await whoAmI(first, local)).status, (await whoAmI(second, local)).status], [200, 401]);
 }));
 
 test('an incomplete or wrong configuration is rejected', () => {
