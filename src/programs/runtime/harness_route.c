@@ -189,7 +189,8 @@ static bool check_chain(const struct model_resource *route, const struct source_
     return report.ok;
 }
 
-/* Rejects a known mistake, as a server does at the write. service may be NULL. */
+/* Rejects a known mistake, as a server does at the write. service may be NULL. A stored route has
+ * passed that check, with the tags and policies that its description lacks. */
 static bool check_mistakes(const struct model_resource *route, const struct model_resource *service,
                            struct model_problems *problems)
 {
@@ -212,7 +213,8 @@ static bool fill_catalog(struct harness_route *r, const json_t *fields, const js
                                                      SERVICE_NAME, json_object(), problems)
                                    : NULL;
     if (route == NULL || ns == NULL || (s == NULL && service != NULL) ||
-        !check_mistakes(route, s, problems) || !check_policy(r->harness, route, problems) ||
+        (!r->harness->is_gateway && !check_mistakes(route, s, problems)) ||
+        !check_policy(r->harness, route, problems) ||
         (fields != NULL && !check_chain(route, modules, problems))) {
         model_destroy(route);
         model_destroy(ns);
