@@ -29,7 +29,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct sites s = sites_expand(file, "/srv/app", NULL, &r);
     assert(json_equal(file, before));
     check_names(s.document);
-    site_hints_add(json_object_get(file, "sites"), &r);
+    site_hints_add(file, &r);
     sites_merge(file, &s);
     sites_finish(&s);
     report_finish(&r);
