@@ -23,12 +23,6 @@ struct check {
     bool is_near;
 };
 
-/* Entry 0 is the route's own service, and its backends follow. */
-static struct backends_entry entry_at(const struct model_route *r, size_t i)
-{
-    return i > 0 ? backends_at(r, i - 1) : (struct backends_entry){.service = r->service};
-}
-
 /* --- the same upstream or folder --- */
 
 static const struct model_service *service_of(const struct check *c, struct guard_settings s,
@@ -39,13 +33,13 @@ static const struct model_service *service_of(const struct check *c, struct guar
                : NULL;
 }
 
-static bool share_url(const struct model_strings *a, const struct model_strings *b)
+static bool share_url(const struct model_service *a, const struct model_service *b)
 {
     char keys[2][SERVICE_URL_ENDPOINT_SIZE];
-    for (size_t i = 0; i < a->n && i < URLS_COMPARED; i++) {
-        const struct str base = service_url_endpoint(str_of(a->v[i]), keys[0]);
-        for (size_t k = 0; k < b->n && k < URLS_COMPARED; k++) {
-            if (str_eq(base, service_url_endpoint(str_of(b->v[k]), keys[1])) &&
+    for (size_t i = 0; i < URLS_COMPARED && route_target_url(a, i) != NULL; i++) {
+        const struct str base = service_url_endpoint(str_of(route_target_url(a, i)), keys[0]);
+        for (size_t k = 0; k < URLS_COMPARED && route_target_url(b, k) != NULL; k++) {
+            if (str_eq(base, service_url_endpoint(str_of(route_target_url(b, k)), keys[1])) &&
                 strcmp(keys[0], keys[1]) == 0)
                 return true;
         }
@@ -58,13 +52,13 @@ static bool shares_target(const struct check *c, struct guard_settings guarded)
     const struct model_service *own = service_of(c, c->own, c->entry);
     const bool shares_folder = json_equal(guard_settings_section(c->own, "static.root"),
                                           guard_settings_section(guarded, "static.root")) != 0;
-    for (size_t i = 0; i <= backends_count(guarded.route); i++) {
-        const struct backends_entry entry = entry_at(guarded.route, i);
+    for (size_t i = 0; i < route_target_entry_count(guarded.route); i++) {
+        const struct backends_entry entry = route_target_entry(guarded, i);
         const struct route_target target = route_target_of(guarded, entry, NULL);
         const struct model_service *other = service_of(c, guarded, entry);
         if (guard_rewrite_is_checked(&c->target, &target) &&
-            (shares_folder || (own != NULL && other != NULL &&
-                               (own == other || share_url(&own->urls, &other->urls)))))
+            (shares_folder ||
+             (own != NULL && other != NULL && (own == other || share_url(own, other)))))
             return true;
     }
     return false;
@@ -177,8 +171,10 @@ enum router_result guard_new_path_check(struct guard_cover *cover,
                                         struct guard_new_path_services services)
 {
     const struct guard_settings own = cover->own;
-    for (size_t i = 0; i <= backends_count(own.route); i++) {
-        struct check c = {cover, services, m->target, own, .entry = entry_at(own.route, i)};
+    for (size_t i = 0; i < route_target_entry_count(own.route); i++) {
+        struct check c = {cover, services, m->target, own, .entry = route_target_entry(own, i)};
+        if (i == 1 && c.entry.service == NULL)
+            continue; /* no split */
         c.target = route_target_of(own, c.entry, NULL);
         const enum router_result result = c.target.strips || c.target.rewrite != NULL
                                               ? check_target(&c, request, m)

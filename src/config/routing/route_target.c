@@ -11,6 +11,28 @@ static bool sets_path(const json_t *rewrite)
     return json_object_get(rewrite, "path") != NULL || json_object_get(rewrite, "prefix") != NULL;
 }
 
+size_t route_target_entry_count(const struct model_route *route)
+{
+    return 2 + backends_count(route);
+}
+
+struct backends_entry route_target_entry(struct guard_settings s, size_t index)
+{
+    if (index >= 2)
+        return backends_at(s.route, index - 2);
+    return (struct backends_entry){
+        .service = index == 0 ? s.route->service
+                              : json_string_value(guard_settings_section(s, "split.service"))};
+}
+
+const char *route_target_url(const struct model_service *service, size_t index)
+{
+    const struct model_strings *backups = &service->upstream.backup_urls;
+    if (index < service->urls.n)
+        return service->urls.v[index];
+    return index - service->urls.n < backups->n ? backups->v[index - service->urls.n] : NULL;
+}
+
 struct route_target route_target_of(struct guard_settings s, struct backends_entry entry,
                                     const json_t *base)
 {

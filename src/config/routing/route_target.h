@@ -19,6 +19,13 @@ struct route_target {
     bool is_folder;
 };
 
+/* The services that a route names: its own, the canary of split, and then its backends. */
+size_t route_target_entry_count(const struct model_route *route);
+struct backends_entry route_target_entry(struct guard_settings s, size_t index);
+
+/* Returns one of a service's urls and then backupUrls, or NULL after the last. */
+const char *route_target_url(const struct model_service *service, size_t index);
+
 /* entry is one of the route's backends, or zero. */
 struct route_target route_target_of(struct guard_settings s, struct backends_entry entry,
                                     const json_t *base);

@@ -163,6 +163,24 @@ test('a rewrite into a guarded path is rejected, or gets 403 if the guard came l
     assert.deepEqual([await send('/en/admin'), await send('/fr/admin'), await send('/fr/shop')], [200, CLOSED, 200]);
 });
 
+test('the same holds for backup URLs, the canary of split, and a later change of a service', async () => {
+    const url = `http://127.0.0.1:${app.address().port}`;
+    const { ns, put, send } = await create([all]);
+    const service = (name, fields) => gateway.admin('PUT', '/api/v1/service', { name, namespace: ns, ...fields });
+    await service('backup', { urls: ['http://127.0.0.1:1'], backupUrls: [url] });
+    await service('pub', { urls: [`${url}/pub`] });
+    await service('api', { urls: [`${url}/api`] });
+    await put('early', ['/early/**', { stripPath: true, service: 'backup' }]);
+    await put('g', ['/api/admin', office]);
+    assert.equal(await send('/early/api/admin'), CLOSED);
+    const strips = (more) => put('new', ['/v1/**', { stripPath: true, ...more }]);
+    assert.match((await strips({ service: 'backup' })).json.error, /\/v1\/api\/admin reaches/);
+    assert.match((await strips({ service: 'pub', policies: { split: { service: 'api', percent: 10 } } })).json.error, /\/v1\/admin reaches/);
+    assert.equal((await strips({ service: 'pub' })).status, 201);
+    assert.match((await service('pub', { urls: [`${url}/api`] })).json.error, /\/v1\/admin reaches .*accept:path_bypass to route new$/);
+    assert.equal((await service('pub', { urls: [`${url}/public`] })).status, 200);
+});
+
 test('the same holds for a path that responds with 404, unless the rewrite leads only there', async () => {
     const rewrite = (path, to) => [path, { policies: { rewrite: to } }];
     const hide = (path) => [path, respond(404), { service: undefined }];

@@ -7,6 +7,7 @@
 #include "config/model/routes/backends.h"
 #include "config/model/routes/fallback_route.h"
 #include "config/model/services/service_url.h"
+#include "config/routing/route_target.h"
 #include "core/base/container.h"
 #include "core/codec/json/json_access.h"
 #include "state/change/stored_resource.h"
@@ -87,9 +88,9 @@ static json_t *facts_of(struct gap_scope *s, const struct model_ref *ref, descri
 static json_t *describe_service(const struct model_resource *r, struct str name)
 {
     json_t *endpoints = json_object();
-    for (size_t i = 0; r != NULL && i < r->service.urls.n; i++) {
+    for (size_t i = 0; r != NULL && route_target_url(&r->service, i) != NULL; i++) {
         char key[SERVICE_URL_ENDPOINT_SIZE];
-        const struct str base = service_url_endpoint(str_of(r->service.urls.v[i]), key);
+        const struct str base = service_url_endpoint(str_of(route_target_url(&r->service, i)), key);
         (void)json_object_set_new_nocheck(endpoints, key, json_text_string(base));
     }
     if (json_object_size(endpoints) == 0)
@@ -209,16 +210,26 @@ struct gap_terms_route gap_scope_terms(struct gap_scope *s, size_t index)
     return s->v[index].terms;
 }
 
+static bool has_path(json_t *endpoints)
+{
+    void *it = json_object_iter(endpoints);
+    while (it != NULL && json_string_length(json_object_iter_value(it)) == 0)
+        it = json_object_iter_next(endpoints, it);
+    return it != NULL;
+}
+
 struct gap_terms_route gap_scope_classify(struct gap_scope *s, size_t index)
 {
     struct gap_terms_route r = gap_scope_terms(s, index);
     const struct model_route *route = r.model;
     if (s->is_exhaustive)
         return (struct gap_terms_route){route, .is_guard = r.is_guard};
-    json_t *endpoints = gap_scope_endpoints(s, route->ns, gap_scope_target(s, route)->service);
+    const struct guard_settings target = {gap_scope_target(s, route), s->ns};
     r.is_host_wide |=
-        json_string_length(json_object_iter_value(json_object_iter(endpoints))) > 0 ||
         guard_settings_section((struct guard_settings){route, s->ns}, "rewrite") != NULL;
+    for (size_t i = 0; !r.is_host_wide && i < route_target_entry_count(target.route); i++)
+        r.is_host_wide =
+            has_path(gap_scope_endpoints(s, route->ns, route_target_entry(target, i).service));
     return r;
 }
 

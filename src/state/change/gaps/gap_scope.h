@@ -68,10 +68,11 @@ struct gap_scope {
 
 void gap_scope_finish(struct gap_scope *s);
 
-/* Returns true if the route's settings have changed, or those that it inherits. */
+/* Returns true if the route's settings have changed, those that it inherits, or its service. */
 static inline bool gap_scope_is_changed(const struct gap_scope *s, size_t index)
 {
-    return (s->v[index].inputs & (GAP_SCOPE_RESOURCE | GAP_SCOPE_NAMESPACE)) != 0;
+    return (s->v[index].inputs & (GAP_SCOPE_RESOURCE | GAP_SCOPE_NAMESPACE | GAP_SCOPE_SERVICE)) !=
+           0;
 }
 
 /* Add a domain to the scope. text is its stored JSON, and is borrowed. */

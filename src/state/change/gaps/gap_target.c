@@ -4,41 +4,48 @@
 #include "core/codec/json/json.h"
 #include "core/codec/url_path.h"
 
-enum { BACKENDS_COMPARED = 8 };
+enum { ENTRIES_COMPARED = 10 };
 
-/* Entry 0 is the route's own service, and its backends follow. */
-static struct backends_entry entry_at(const struct model_route *r, size_t i)
+/* Sets the two bases to those of an endpoint that both entries have. Returns true if their paths may
+ * meet there; otherwise it has tried all, and *is_shared tells whether there was one. */
+static bool meet_at_endpoint(struct gap_scope *s, const struct guard_settings both[2],
+                             const struct backends_entry entries[2], struct route_target ret[2],
+                             bool *is_shared)
 {
-    return i > 0 ? backends_at(r, i - 1) : (struct backends_entry){.service = r->service};
-}
-
-static const char *common_key(json_t *a, const json_t *b)
-{
+    json_t *a = gap_scope_endpoints(s, both[0].route->ns, entries[0].service);
+    const json_t *b =
+        a != NULL ? gap_scope_endpoints(s, both[1].route->ns, entries[1].service) : NULL;
     for (void *it = json_object_iter(a); it != NULL; it = json_object_iter_next(a, it)) {
-        if (json_object_get(b, json_object_iter_key(it)) != NULL)
-            return json_object_iter_key(it);
+        const json_t *other = json_object_get(b, json_object_iter_key(it));
+        if (other == NULL)
+            continue;
+        *is_shared = true;
+        ret[0] = route_target_of(both[0], entries[0], json_object_iter_value(it));
+        ret[1] = route_target_of(both[1], entries[1], other);
+        if (gap_target_may_meet(ret))
+            return true;
     }
-    return NULL;
+    return false;
 }
 
 bool gap_target_shared(struct gap_scope *s, const struct model_route *a,
                        const struct model_route *b, struct route_target ret[2])
 {
     const struct guard_settings both[] = {{a, s->ns}, {b, s->ns}};
+    bool is_shared = false;
     a = gap_scope_target(s, a);
     b = gap_scope_target(s, b);
-    for (size_t i = 0; i <= backends_count(a) && i <= BACKENDS_COMPARED; i++) {
-        json_t *of_a = gap_scope_endpoints(s, a->ns, entry_at(a, i).service);
-        for (size_t k = 0; of_a != NULL && k <= backends_count(b) && k <= BACKENDS_COMPARED; k++) {
-            const json_t *of_b = gap_scope_endpoints(s, b->ns, entry_at(b, k).service);
-            const char *key = common_key(of_a, of_b);
-            if (key == NULL)
-                continue;
-            ret[0] = route_target_of(both[0], entry_at(a, i), json_object_get(of_a, key));
-            ret[1] = route_target_of(both[1], entry_at(b, k), json_object_get(of_b, key));
-            return true;
+    for (size_t i = 0; i < route_target_entry_count(a) && i < ENTRIES_COMPARED; i++) {
+        for (size_t k = 0; k < route_target_entry_count(b) && k < ENTRIES_COMPARED; k++) {
+            const struct backends_entry entries[] = {
+                route_target_entry((struct guard_settings){a, s->ns}, i),
+                route_target_entry((struct guard_settings){b, s->ns}, k)};
+            if (meet_at_endpoint(s, both, entries, ret, &is_shared))
+                return true;
         }
     }
+    if (is_shared)
+        return true;
     for (size_t i = 0; i < 2; i++) {
         const json_t *root =
             guard_settings_section((struct guard_settings){i == 0 ? a : b, s->ns}, "static.root");

@@ -188,6 +188,37 @@ void guard_gaps_check_written(struct gap_scope *s, guard_gaps_fn fn, void *user)
     }
 }
 
+static bool uses_service(const struct gap_scope *s, size_t index, const char *name)
+{
+    const struct guard_settings own = {s->v[index].model, s->ns};
+    for (size_t i = 0; i < route_target_entry_count(own.route); i++) {
+        if (str_eq(str_of(route_target_entry(own, i).service), str_of(name)))
+            return true;
+    }
+    return false;
+}
+
+void guard_gaps_check_service(struct gap_scope *s, const char *name, guard_gaps_fn fn, void *user)
+{
+    bool is_found = false;
+    for (size_t i = 0; !is_found && i < s->n; i++) {
+        struct gap_check c = check_of(s, i);
+        for (size_t k = 0; !is_found && k < c.guards.n; k++) {
+            const size_t guarded = c.guards.v[k];
+            bool is_closed = false;
+            is_found = (uses_service(s, i, name) || uses_service(s, guarded, name)) &&
+                       guard_rewrite_shares_host(c.route, s->v[guarded].model) &&
+                       closed_routes_check_rewrite(&c, guarded, &is_closed) && !is_closed;
+        }
+        const struct model_ref service = {
+            .kind = MODEL_SERVICE, .ns = str_of(c.route->ns), .name = str_of(name)};
+        if (is_found)
+            (void)fn(user, &(struct guard_gaps_finding){
+                               .subject = service, .field = "urls", .text = c.text});
+        vec_finish(&c.guards);
+    }
+}
+
 void guard_gaps_check_resource(const struct model_resource *r, guard_gaps_fn fn, void *user)
 {
     struct known_mistake m;

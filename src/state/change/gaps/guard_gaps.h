@@ -30,6 +30,10 @@ void guard_gaps_check_routes(struct gap_scope *s, guard_gaps_fn fn, void *user);
  * around a guard of their host. The texts name no gap. */
 void guard_gaps_check_written(struct gap_scope *s, guard_gaps_fn fn, void *user);
 
+/* Reports the first way around a guard of their host that the routes of that service have, and that
+ * workers do not close. */
+void guard_gaps_check_service(struct gap_scope *s, const char *name, guard_gaps_fn fn, void *user);
+
 /* Checks a namespace or a service. Other kinds have no gaps of their own. */
 void guard_gaps_check_resource(const struct model_resource *r, guard_gaps_fn fn, void *user);
 

@@ -7,6 +7,7 @@
 
 #include "config/model/model_listener.h"
 #include "config/model/roles.h"
+#include "config/model/services/service_url.h"
 #include "config/routing/guard_claim.h"
 #include "config/routing/guard_rewrite.h"
 #include "core/base/mem.h"
@@ -96,7 +97,8 @@ static bool on_closed(void *user, const struct guard_gaps_finding *f)
 {
     struct check *c = user;
     const struct change_part *part = change_view_entry(c->request->view, &f->subject);
-    if (part->resource->was_stored || guard_claim_is_provided(&part->resource->route))
+    if (part->resource->was_stored ||
+        (part->ref.kind == MODEL_ROUTE && guard_claim_is_provided(&part->resource->route)))
         return true;
     change_check_problem(&c->request->result->problems, part->path, f->field, "%s: %s",
                          part->label.p, f->text);
@@ -295,12 +297,33 @@ static void read_claims(struct check *c)
 }
 
 /* Returns true for a service whose endpoints can open a gap in its routes. */
+/* Returns true if a has a URL with a path that b lacks. */
+static bool has_other_path(const struct model_service *a, const struct model_service *b)
+{
+    char key[SERVICE_URL_ENDPOINT_SIZE];
+    for (size_t i = 0; route_target_url(a, i) != NULL; i++) {
+        const char *url = route_target_url(a, i);
+        if (service_url_endpoint(str_of(url), key).len > 0 && !model_strings_has(&b->urls, url) &&
+            !model_strings_has(&b->upstream.backup_urls, url))
+            return true;
+    }
+    return false;
+}
+
+/* The path of a URL changes what its routes reach, as a rewrite does. */
+static bool moves_paths(const struct change_part *part)
+{
+    return change_part_is(part, CHANGE_PUT, MODEL_SERVICE) && part->before != NULL &&
+           (has_other_path(&part->resource->service, &part->before->service) ||
+            has_other_path(&part->before->service, &part->resource->service));
+}
+
 static bool is_sensitive_service(struct check *c, const struct change_part *part)
 {
     if (!change_part_is(part, CHANGE_PUT, MODEL_SERVICE) || part->before == NULL)
         return false;
     read_claims(c);
-    return gap_claims_are_foreign(&c->scope, &part->resource->service);
+    return moves_paths(part) || gap_claims_are_foreign(&c->scope, &part->resource->service);
 }
 
 /* A write with no guard near it reads no stored route. */
@@ -456,6 +479,10 @@ static void check_group(struct check *c, const struct group *g)
         if (c->needs_all)
             add_routes(c, g, false);
         guard_gaps_check_written(&c->scope, on_closed, c);
+        for (size_t i = 0; i < g->n && c->request->result->problems.n == 0; i++) {
+            if (change_hosts_is_written(c->request, g->v[i]) && moves_paths(g->v[i]))
+                guard_gaps_check_service(&c->scope, g->v[i]->resource->service.name, on_closed, c);
+        }
         reject_mistakes_of_routes(c, new_namespace);
         warn_of_routes(c);
     }
