@@ -339,11 +339,13 @@ static json_t *files_of(enum model_kind kind, const json_t *entry, const char *d
 {
     json_t *files = json_object();
     for (size_t i = 0; i < ARRAY_LEN(sources); i++) {
-        char file[PATH_MAX];
         if (sources[i].kind != kind)
             continue;
         const char *name = json_string_value(fields_member(entry, sources[i].name));
-        if (name != NULL && file_resolve(file, dir, name))
+        if (name == NULL)
+            continue;
+        char file[PATH_MAX];
+        if (file_resolve(file, dir, name))
             json_put_str(files, sources[i].target, str_of(file));
     }
     return files;

@@ -38,30 +38,31 @@ json_t *fields_names(enum model_kind kind, unsigned roles)
 }
 
 /* Compares the first byte first: every start decodes thousands of resources. */
-static bool name_equals(const char *text, struct str name)
+static inline bool name_equals(const char *text, struct str name)
 {
     return text != NULL && name.len > 0 && text[0] == name.p[0] && str_eq(name, str_of(text));
 }
 
-/* Skips "_" and "-". Returns the index of the next significant byte, or text.len. */
-static size_t skip_separators(struct str text, size_t from)
+static bool is_separator(char c)
 {
-    while (from < text.len && (text.p[from] == '_' || text.p[from] == '-'))
-        from++;
-    return from;
+    return c == '_' || c == '-';
 }
 
-bool fields_is_spelling(const char *text, struct str name)
+/* Most calls end at the first byte, so it does not measure known. */
+bool fields_is_spelling(const char *known, struct str name)
 {
-    const struct str known = str_of(text);
-    size_t i = skip_separators(known, 0);
-    size_t k = skip_separators(name, 0);
-    while (i < known.len && k < name.len &&
-           str_eq_nocase(str_slice(known, i, i + 1), str_slice(name, k, k + 1))) {
-        i = skip_separators(known, i + 1);
-        k = skip_separators(name, k + 1);
+    if (known == NULL)
+        return false;
+    for (size_t k = 0;; k++, known++) {
+        while (is_separator(*known))
+            known++;
+        while (k < name.len && is_separator(name.p[k]))
+            k++;
+        if (*known == '\0' || k == name.len)
+            return *known == '\0' && k == name.len;
+        if (str_lower(*known) != str_lower(name.p[k]))
+            return false;
     }
-    return text != NULL && i == known.len && k == name.len;
 }
 
 json_t *fields_member(const json_t *object, const char *name)

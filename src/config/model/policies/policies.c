@@ -15,6 +15,11 @@
 static struct policies_field *all_fields;
 static size_t all_field_count;
 
+/* The rows of the top level. Each key of a site is looked up there, and they are few of all. */
+static struct {
+    VEC_OF(const struct policies_field *);
+} sections;
+
 static void join_schemas(void)
 {
     size_t count = 0;
@@ -25,6 +30,10 @@ static void join_schemas(void)
         const struct policy_schema *s = policy_schemas[i];
         memcpy(all_fields + all_field_count, s->fields, s->field_count * sizeof(*s->fields));
         all_field_count += s->field_count;
+    }
+    for (size_t i = 0; i < all_field_count; i++) {
+        if (policies_name_in("", &all_fields[i]) != NULL)
+            vec_push(&sections, &all_fields[i]);
     }
 }
 
@@ -71,9 +80,10 @@ const char *policies_name_in(const char *section, const struct policies_field *f
 const struct policies_field *policies_find(const char *section, struct str key)
 {
     const struct policies_table table = policies_fields();
-    for (size_t i = 0; i < table.n; i++) {
-        const struct policies_field *f = &table.v[i];
-        const char *name = policies_name_in(section, f);
+    const bool is_top = section[0] == '\0';
+    for (size_t i = 0; i < (is_top ? sections.n : table.n); i++) {
+        const struct policies_field *f = is_top ? sections.v[i] : &table.v[i];
+        const char *name = is_top ? f->path : policies_name_in(section, f);
         if (name != NULL && (fields_is_spelling(name, key) || fields_is_spelling(f->alias, key)))
             return f;
     }

@@ -380,10 +380,10 @@ static void check_required(struct reading *r, const struct section_input *in, js
 {
     for (size_t i = 0; i < r->table.n; i++) {
         const struct policies_field *f = &r->table.v[i];
-        const char *name = policies_name_in(in->path, f);
-        char at[POLICIES_PATH_SIZE];
-        if (!f->required || name == NULL || json_object_get(given, name) != NULL)
+        const char *name = f->required ? policies_name_in(in->path, f) : NULL;
+        if (name == NULL || json_object_get(given, name) != NULL)
             continue;
+        char at[POLICIES_PATH_SIZE];
         set_path(at, "%s.%s", in->at, name);
         report(r, at, "is required: %s", f->doc);
         model_problems_set_code(r->in->problems, MODEL_PROBLEM_REQUIRED);
