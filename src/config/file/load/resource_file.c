@@ -22,7 +22,7 @@
 
 enum { ENTRY_SIZE = 64 };
 
-enum purpose { FOR_APPLY, FOR_APPLY_UNLESS_DATA, FOR_BUNDLING };
+enum purpose { FOR_APPLY, FOR_APPLY_UNLESS_DATA, FOR_BUNDLING, FOR_WATCHING };
 
 /* Returns true if path is inside a resource: under proxy.init_resources, or in a top-level list as
  * in a file of lists. */
@@ -235,6 +235,44 @@ static void read_tree(json_t *tree, const char *dir, struct report *r, struct re
     top_level_finish(&top);
 }
 
+/* The server validates the file, so this skips the long lists that sites expand into. */
+static void read_modules(json_t *tree, const char *dir, struct report *r, struct resource_file *ret)
+{
+    const json_t *initial = json_object_get(json_object_get(tree, "proxy"), "init_resources");
+    if (fields_member(tree, "modules") == NULL && fields_member(initial, "modules") == NULL)
+        return;
+    (void)json_object_del(tree, "routes");
+    (void)json_object_del(tree, "services");
+    (void)json_object_del(tree, "domains");
+    read_tree(tree, dir, r, ret);
+}
+
+static void expand(json_t *tree, enum purpose purpose, struct report *r, struct resource_file *ret)
+{
+    char *dir = file_directory(r->file);
+    struct sites sites = sites_file_expand(tree, r->file, r);
+    const json_t *initial = json_object_get(json_object_get(tree, "proxy"), "init_resources");
+    ret->module_env = json_incref(fields_member(json_object_get(tree, "proxy"), "module_env"));
+    ret->sites = json_incref(sites.addresses);
+    const bool is_applied = purpose == FOR_APPLY || purpose == FOR_APPLY_UNLESS_DATA;
+    if (is_applied) {
+        site_modules_add_tags(sites.file_tags, fields_member(tree, "modules"));
+        ret->expansion = json_deep_copy(sites.document);
+        read_tree(tree, dir, r, ret);
+        reach_warnings_report(ret->lists, &sites, r);
+    } else {
+        read_modules(tree, dir, r, ret);
+        (void)json_object_clear(sites.origins);
+    }
+    json_t *origins = sites_file_finish(&sites, r);
+    ret->origins = json_object();
+    origins_append(ret->origins, origins, initial);
+    json_decref(origins);
+    if (is_applied && r->lines != NULL)
+        locate_entries(ret->lists, initial, r, ret->origins);
+    free(dir);
+}
+
 static enum err_code load(const char *path, enum purpose purpose, struct report *r,
                           struct resource_file *ret, struct err *e)
 {
@@ -257,36 +295,15 @@ static enum err_code load(const char *path, enum purpose purpose, struct report 
         json_decref(tree);
         return ERR_OK;
     }
-    const bool is_for_bundling = purpose == FOR_BUNDLING;
-    char *dir = file_directory(path);
     r->lines = lines;
     key_names_normalize_one(tree, "proxy", r);
     key_names_normalize_one(json_object_get(tree, "proxy"), ROOT, r);
     top_level_check_values(tree, r);
-    struct sites sites = sites_file_expand(tree, path, r);
-    if (!is_for_bundling)
-        site_modules_add_tags(sites.file_tags, fields_member(tree, "modules"));
-    const json_t *initial = json_object_get(json_object_get(tree, "proxy"), "init_resources");
-    ret->module_env = json_incref(fields_member(json_object_get(tree, "proxy"), "module_env"));
-    ret->sites = json_incref(sites.addresses);
-    if (!is_for_bundling) {
-        ret->expansion = json_deep_copy(sites.document);
-        read_tree(tree, dir, r, ret);
-        reach_warnings_report(ret->lists, &sites, r);
-    } else if (fields_member(tree, "modules") != NULL ||
-               fields_member(initial, "modules") != NULL) {
-        read_tree(tree, dir, r, ret);
-    }
-    json_t *origins = sites_file_finish(&sites, r);
-    ret->origins = json_object();
-    origins_append(ret->origins, origins, initial);
-    json_decref(origins);
-    if (!is_for_bundling && lines != NULL)
-        locate_entries(ret->lists, initial, r, ret->origins);
+    if (purpose != FOR_BUNDLING || site_modules_may_be_in(tree))
+        expand(tree, purpose, r, ret);
     r->lines = NULL;
     value_lines_destroy(lines);
     json_decref(tree);
-    free(dir);
     report_hide_variables(r);
     return report_summary(r, e);
 }
@@ -332,11 +349,16 @@ enum err_code resource_file_load_unless_data(const char *path, struct resource_f
     return load_file(path, FOR_APPLY_UNLESS_DATA, ret, warnings, problems, e);
 }
 
-enum err_code resource_file_load_untagged(const char *path, struct resource_file *ret,
-                                          struct config_warnings *warnings,
-                                          struct model_problems *problems, struct err *e)
+bool resource_file_load_untagged(const char *path, bool is_watched, struct resource_file *ret)
 {
-    return load_file(path, FOR_BUNDLING, ret, warnings, problems, e);
+    struct config_warnings warnings = {0};
+    struct model_problems problems = {0};
+    struct err e = {0};
+    const enum err_code rc =
+        load_file(path, is_watched ? FOR_WATCHING : FOR_BUNDLING, ret, &warnings, &problems, &e);
+    config_warnings_finish(&warnings);
+    model_problems_finish(&problems);
+    return rc == ERR_OK;
 }
 
 void resource_file_finish(struct resource_file *f)

@@ -42,11 +42,11 @@ enum err_code resource_file_load_unless_data(const char *path, struct resource_f
                                              struct model_problems *problems, struct err *e)
     __attribute__((warn_unused_result));
 
-/* Like resource_file_load(), without the late tags of modules. Their entries are then those that the server reads.
- * It serves bundling only: there is no expansion, and a file without modules has no lists. */
-enum err_code resource_file_load_untagged(const char *path, struct resource_file *ret,
-                                          struct config_warnings *warnings,
-                                          struct model_problems *problems, struct err *e)
+/* Like resource_file_load(), without the late tags of modules. Their entries are then those that
+ * the server reads. It serves bundling only: there is no expansion, and a file without modules has
+ * no lists. Without is_watched, such a file may lack sites and inputs too. Returns false if it
+ * found a problem. */
+bool resource_file_load_untagged(const char *path, bool is_watched, struct resource_file *ret)
     __attribute__((warn_unused_result));
 void resource_file_finish(struct resource_file *f);
 

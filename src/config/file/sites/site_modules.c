@@ -186,6 +186,22 @@ void site_modules_read_guard(const struct site_direct_reader *d, struct site_blo
     read_list((struct use){d, .is_guard = true}, b, guard);
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): the parser limits the depth */
+bool site_modules_may_be_in(json_t *value)
+{
+    json_each (element, value) {
+        if (site_modules_may_be_in(element))
+            return true;
+    }
+    json_each_member (key, member, value) {
+        const struct str name = str_of(key);
+        if (fields_is_spelling("module", name) || fields_is_spelling("modules", name) ||
+            fields_is_spelling("guard", name) || site_modules_may_be_in(member))
+            return true;
+    }
+    return json_is_string(value) && site_block_is_module_file(json_text_str(value));
+}
+
 /* --- file tags --- */
 
 static bool has_route_scope(const json_t *module)

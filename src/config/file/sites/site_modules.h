@@ -25,4 +25,7 @@ void site_modules_tag_canary(json_t *tags, const json_t *canary, struct str stab
 /* Gives each module of the list its tag. */
 void site_modules_add_tags(const json_t *tags, json_t *modules);
 
+/* Returns false if a parsed file has no module, and its sites would expand into none. */
+bool site_modules_may_be_in(json_t *value);
+
 #endif

@@ -136,14 +136,11 @@ static bool bundle(const struct server_file *f, const struct resource_file *file
 bool server_file_bundle(struct server_file *f, json_t *inputs)
 {
     struct resource_file file = {0};
-    struct config_warnings warnings = {0};
-    struct model_problems problems = {0};
-    struct err e = {0};
     struct stat s = {0};
     forget_contents(f);
     if (f->path == NULL || stat(f->path, &s) != 0 || !S_ISREG(s.st_mode))
         return environment_check() && wrangler_tool_check_used(); /* a pipe can be read only once */
-    (void)!resource_file_load_untagged(f->path, &file, &warnings, &problems, &e);
+    const bool is_valid = resource_file_load_untagged(f->path, inputs != NULL, &file);
     f->sources = json_incref(file.sources);
     f->modules = json_incref(json_object_get(file.lists, "modules"));
     f->env_names = env_types_names(json_object_get(file.lists, "secrets"), file.module_env);
@@ -153,10 +150,8 @@ bool server_file_bundle(struct server_file *f, json_t *inputs)
     if (inputs != NULL)
         (void)json_array_extend(inputs, file.inputs);
     const bool is_plain = json_array_size(file.sources) == 0 && file.translation == NULL;
-    const bool ok = environment_check() && (problems.n > 0 || wrangler_tool_check_used()) &&
+    const bool ok = environment_check() && (!is_valid || wrangler_tool_check_used()) &&
                     (is_plain || bundle(f, &file, inputs));
-    config_warnings_finish(&warnings);
-    model_problems_finish(&problems);
     resource_file_finish(&file);
     return ok;
 }

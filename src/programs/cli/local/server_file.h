@@ -27,8 +27,8 @@ struct server_file {
     bool is_strict;    /* --strict */
     json_t *sources;   /* as in struct resource_file; NULL before bundling */
     json_t *modules;   /* the list that sources belongs to; likewise */
-    json_t *sites;     /* [{"host", "tls", "port" of its listener or 0}, ...]; likewise */
-    json_t *env_names; /* env_types_names(); likewise */
+    json_t *sites;     /* [{"host", "tls", "port" of its listener or 0}, ...]; only with inputs */
+    json_t *env_names; /* env_types_names(); NULL before bundling */
 
     /* Only in server_file_run(): */
     const struct global_options *globals;

@@ -99,11 +99,52 @@ static void reports_source_locations(void **state)
     }
 }
 
+static void finds_each_form_of_module_for_bundling(void **state)
+{
+    (void)state;
+    static const char *const texts[] = {
+        "sites: {a.localhost: ./m.ts}",
+        "sites: {a.localhost: {/a: [{when: {headers: {A: b}}, Module: ./source}]}}",
+        "sites: {a.localhost: {upstream: 'localhost:1', guard: {payloadFile: ./source}}}",
+        "modules: [{name: m, payloadFile: source}]",
+        "proxy: {init_resources: {modules: [{name: m, payloadFile: source}]}}",
+    };
+    char path[256];
+    (void)snprintf(path, sizeof(path), "%s/a.yaml", folder);
+    write_file("m.ts", "export {};");
+    write_file("source", "export {};");
+    for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
+        struct resource_file f;
+        write_file("a.yaml", texts[i]);
+        assert_true(resource_file_load_untagged(path, false, &f));
+        assert_true(json_is_string(json_array_get(f.sources, 0)));
+        assert_int_equal(json_array_size(json_object_get(f.lists, "modules")), 1);
+        resource_file_finish(&f);
+    }
+    remove_file("source");
+}
+
+static void expands_sites_without_modules_only_for_watching(void **state)
+{
+    (void)state;
+    char path[256];
+    (void)snprintf(path, sizeof(path), "%s/a.yaml", folder);
+    write_file("a.yaml", "sites: {a.localhost: 'localhost:1'}");
+    for (size_t is_watched = 0; is_watched < 2; is_watched++) {
+        struct resource_file f;
+        assert_true(resource_file_load_untagged(path, is_watched == 1, &f));
+        assert_int_equal(json_array_size(f.sites), is_watched);
+        resource_file_finish(&f);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(accepts_lists_and_whole_configurations),
         cmocka_unit_test(reports_source_locations),
+        cmocka_unit_test(finds_each_form_of_module_for_bundling),
+        cmocka_unit_test(expands_sites_without_modules_only_for_watching),
     };
     if (mkdtemp(folder) == NULL)
         return 1;
