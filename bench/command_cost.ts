@@ -1,6 +1,6 @@
 // Measures the CPU time of commands, together with that of the server, at a usual size and at ten times that.
 //
-//     SCALE=1 tools/ts.mjs bench/command_cost.ts BIN [modules|sites|lists|plan|commands]...
+//     SCALE=1 tools/ts.mjs bench/command_cost.ts BIN [modules|sites|lists|plan|commands|kinds]...
 //
 // Without a group, it runs the first four. SCALE multiplies all sizes.
 import { spawn } from 'node:child_process';
@@ -77,13 +77,17 @@ async function modules(): Promise<void> {
     await withServer({ modules: modulesOf(many) }, (gateway) => report(`first start with ${many} modules`, cpuOf(Number(gateway.supervisorPid))));
 }
 
-async function sites(): Promise<void> {
-    const count = scaled(2000);
+function writeNginx(count: number): void {
     const server = (i: number): string => `server { listen 8080; server_name s${i}.localhost;
         location / { proxy_pass http://127.0.0.1:${10000 + i}; proxy_set_header Host $host; }
         location /api/ { proxy_pass http://127.0.0.1:${20000 + i}; client_max_body_size 10m; }
         location = /old { return 301 /new; } }`;
     write('nginx.conf', `events {}\nhttp {\n${range(count, server).join('\n')}\n}\n`);
+}
+
+async function sites(): Promise<void> {
+    const count = scaled(2000);
+    writeNginx(count);
     const imported = await run('import nginx nginx.conf');
     report(`import of ${count} nginx servers`, imported.seconds);
     write('imported.yaml', imported.output);
@@ -131,8 +135,30 @@ function commands(): Promise<void> {
     });
 }
 
+// Each item is a namespace with a resource of most kinds, or an entry of an imported file.
+function kinds(): Promise<void> {
+    const lines = [
+        'namespace list', ...['secret', 'collection', 'route'].map((kind) => `${kind} list -n *`), 'route explain http://n7.localhost/', 'secret create name=one data=x',
+        'export', 'doctor', 'history', 'failures', 'usage', 'import nginx nginx.conf', 'import openapi.json',
+    ];
+    return compareSizes(lines, scaled(100), (gateway, from, to) => {
+        const each = (make: (namespace: string) => object): object[] => range(to - from, (i) => make(`n${from + i}`));
+        const operation = { get: { parameters: [{ name: 'id', in: 'path', required: true, schema: { type: 'integer' } }], responses: { 200: { description: 'ok' } } } };
+        const paths = Object.fromEntries(range(to, (i): [string, object] => [`/items${i}/{id}`, operation]));
+        write('openapi.json', { openapi: '3.1.0', info: { title: 'api', version: '1' }, servers: [{ url: 'http://127.0.0.1:1' }], paths });
+        writeNginx(to);
+        return fill(gateway, {
+            namespaces: each((name) => ({ name })),
+            domains: each((namespace) => ({ name: 'host', namespace, patterns: [`${namespace}.localhost`] })),
+            routes: each((namespace) => ({ name: 'all', namespace, paths: ['/**'], policies: { respond: { status: 204 } } })),
+            secrets: each((namespace) => ({ name: 'key', namespace, data: 'x' })),
+            collections: each((namespace) => ({ name: 'items', namespace })),
+        });
+    });
+}
+
 async function main(): Promise<void> {
-    const groups: Record<string, () => Promise<void>> = { modules, sites, lists, plan, commands };
+    const groups: Record<string, () => Promise<void>> = { modules, sites, lists, plan, commands, kinds };
     const names = CHOSEN.length > 0 ? CHOSEN : ['modules', 'sites', 'lists', 'plan'];
     try {
         if (BIN === undefined || !names.every((name) => name in groups)) throw new Error(`usage: tools/ts.mjs bench/command_cost.ts BIN [${Object.keys(groups).join('|')}]...`);
