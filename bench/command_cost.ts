@@ -19,11 +19,13 @@ const dir = mkdtempSync(join(tmpdir(), 'dgate-bench-'));
 // Waits also for the helper processes that outlive a command, which no shell's "time" counts.
 const TIMER = `import ctypes, os, resource, subprocess, sys
 ctypes.CDLL(None).prctl(36, 1, 0, 0, 0)  # PR_SET_CHILD_SUBREAPER
+cpu = lambda: sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+before = cpu()  # of a launcher such as pyenv's
 status = subprocess.call(sys.argv[1:])
 try:
     while True: os.wait()
 except ChildProcessError:
-    os.write(3, str(sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])).encode())
+    os.write(3, str(cpu() - before).encode())
 sys.exit(status)`;
 
 const scaled = (size: number): number => Math.ceil(size * SCALE);
