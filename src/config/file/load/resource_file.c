@@ -235,18 +235,6 @@ static void read_tree(json_t *tree, const char *dir, struct report *r, struct re
     top_level_finish(&top);
 }
 
-/* The server validates the file, so this skips the long lists that sites expand into. */
-static void read_modules(json_t *tree, const char *dir, struct report *r, struct resource_file *ret)
-{
-    const json_t *initial = json_object_get(json_object_get(tree, "proxy"), "init_resources");
-    if (fields_member(tree, "modules") == NULL && fields_member(initial, "modules") == NULL)
-        return;
-    (void)json_object_del(tree, "routes");
-    (void)json_object_del(tree, "services");
-    (void)json_object_del(tree, "domains");
-    read_tree(tree, dir, r, ret);
-}
-
 static void expand(json_t *tree, enum purpose purpose, struct report *r, struct resource_file *ret)
 {
     char *dir = file_directory(r->file);
@@ -261,7 +249,8 @@ static void expand(json_t *tree, enum purpose purpose, struct report *r, struct 
         read_tree(tree, dir, r, ret);
         reach_warnings_report(ret->lists, &sites, r);
     } else {
-        read_modules(tree, dir, r, ret);
+        if (fields_member(tree, "modules") != NULL || fields_member(initial, "modules") != NULL)
+            read_tree(tree, dir, r, ret);
         (void)json_object_clear(sites.origins);
     }
     json_t *origins = sites_file_finish(&sites, r);
