@@ -144,6 +144,12 @@ test('a route that would get 403 on its own path is rejected', async () => {
     for (const route of [all, ['~.*\\.php'], ['/admin/x', tags('docker:Container/a', 'guard-source:docker')]]) assert.ok((await put('new', route)).status < 300);
 });
 
+test("route explain names the guards of a request's route", async () => {
+    const { ns } = await create([all, ['/admin', { policies: { ...office.policies, ...auth().policies } }]]);
+    const guards = async (path) => (await cli(gateway.adminUrl, `route explain http://${ns}.test${path} -o table`)).stdout.match(/(?<=guarded by ).*/g)?.length;
+    assert.deepEqual([await guards('/admin'), await guards('/shop')], [2, undefined]);
+});
+
 test('a rewrite into a guarded path is rejected, or gets 403 if the guard came later', async () => {
     const strips = ['/en/**', { stripPath: true }];
     const { ns, put, send, explain } = await create([all, strips, ['~/v1/(.*)', { policies: { rewrite: { path: '/{1}' } } }],

@@ -164,10 +164,17 @@ static void check_replaced(const struct site_tree *t, const struct site_tree_pat
             p->kind == SITE_TREE_WRITTEN ||
             (i > 0 && !site_tree_is_above(l->path, p->levels.v[source].path->origin));
         if (s != NULL && is_new && site_guards_drops_rule(s->value, own->value, text)) {
-            report_problem(t->out->r, p->levels.v[source].block->place,
-                           "its auth replaces the one above it, without %s: repeat that rule here, "
-                           "or end it with tags: [accept:%s]",
-                           text, restrictions_gap("auth"));
+            if (strcmp(text, "auth") == 0) {
+                report_problem(t->out->r, p->levels.v[source].block->place,
+                               "its auth replaces the one above it, and is optional: remove "
+                               "optional, or admit anonymous clients with tags: [accept:%s]",
+                               restrictions_gap("auth"));
+            } else {
+                report_problem(t->out->r, p->levels.v[source].block->place,
+                               "its auth replaces the one above it, without %s: repeat that rule "
+                               "here, or end it with tags: [accept:%s]",
+                               text, restrictions_gap("auth"));
+            }
             return;
         }
         if (s != NULL &&

@@ -147,6 +147,7 @@ static json_t *describe_winner(const struct route_explain *x, const struct model
                                    json_text_string(m->params[i].value));
     }
     json_put(route, "params", params);
+    json_put(route, "guards", restrictions_names(catalog_route_settings(m->target)));
     return route;
 }
 
@@ -253,6 +254,7 @@ static void reject(struct rejection why, json_t *out)
 {
     json_t *winner = json_object_get(out, "route");
     (void)json_object_del(winner, "params");
+    (void)json_object_del(winner, "guards");
     json_put_string(winner, "reason", why.code);
     json_put_shared(winner, "detail", why.detail);
     (void)json_array_insert(json_object_get(out, "others"), 0, winner);

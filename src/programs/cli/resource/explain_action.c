@@ -97,6 +97,8 @@ static bool add_outcome(struct buf *b, const json_t *data)
                        STR_ARG(json_text_member(route, "name")));
     json_each_member (name, value, json_object_get(route, "params"))
         ok = ok && buf_addf(b, "\n  {%s} = %.*s", name, STR_ARG(json_text_str(value)));
+    json_each (guard, json_object_get(route, "guards"))
+        ok = ok && buf_addf(b, "\n  guarded by %.*s", STR_ARG(json_text_str(guard)));
     const json_t *tags = json_object_get(route, "tags");
     for (size_t i = 0; ok && i < json_array_size(tags); i++)
         ok = buf_addf(b, "\n  tag %.*s", STR_ARG(json_text_str(json_array_get(tags, i))));

@@ -590,8 +590,9 @@ static void check_auth(struct policies_rules *r, const json_t *auth)
 
     if (key == NULL && basic == NULL && jwt == NULL && json_object_get(auth, "login") == NULL &&
         json_object_get(auth, "forward") == NULL && json_object_get(auth, "module") == NULL) {
-        policies_rules_reject(
-            r, "auth", "needs an authentication method: key, basic, jwt, oidc, forward or module");
+        policies_rules_reject(r, "auth",
+                              "needs an authentication method: key, basic, jwt, oidc, forward or "
+                              "module; it inherits none from a wider auth");
     } else if ((key != NULL || basic != NULL) && json_object_get(auth, "credentials") == NULL) {
         policies_rules_reject(r, "auth.credentials",
                               "is required with key or basic: name the collection of credentials");
