@@ -8,29 +8,38 @@
 #include "config/model/modules/module_file.h"
 #include "config/model/modules/source_digest.h"
 #include "core/base/hash.h"
+#include "core/base/mem.h"
 #include "core/codec/base64.h"
+#include "core/codec/json/json_view.h"
 
 /* Workers agree on fingerprints only with the same limits. Canary keys depend on the large one. */
 enum { SMALL_BYTES = 16 * 1024, LARGE_BYTES = 1024 * 1024, HASH_SIZE = 17 };
 
+/* A source was validated when it was stored, so a long one bypasses the decoder. */
 static struct model_resource *decode(struct str json, struct err *e)
 {
-    const struct str key = STR("\"payload\":\"");
-    const char *found = json.len > LARGE_BYTES ? memmem(json.p, json.len, key.p, key.len) : NULL;
-    const size_t begin = found != NULL ? (size_t)(found - json.p) + key.len : json.len;
-    const size_t end = str_index(json, '"', begin);
-    const struct str source = str_slice(json, begin, end);
-    if (source.len <= LARGE_BYTES || str_ends(source, STR("\\")))
+    const struct str quoted =
+        json.len > SMALL_BYTES ? json_view_find(json, STR("payload")) : (struct str){0};
+    if (quoted.len <= SMALL_BYTES + 2 || quoted.p[0] != '"' ||
+        str_index(quoted, '\\', 0) < quoted.len)
         return model_decode_stored(MODEL_MODULE, json, e);
+    const struct str source = str_slice(quoted, 1, quoted.len - 1);
+    const size_t begin = (size_t)(source.p - json.p);
+    const size_t end = begin + source.len;
+    const bool is_large = source.len > LARGE_BYTES;
     char hash[HASH_SIZE];
     struct buf text;
-    (void)snprintf(hash, sizeof(hash), "%016" PRIx64, hash_bytes(0, source));
+    (void)snprintf(hash, sizeof(hash), "%016" PRIx64, is_large ? hash_bytes(0, source) : 0);
     buf_init(&text, json.len);
     if (!buf_add(&text, str_slice(json, 0, begin)) || !base64_encode(&text, str_of(hash)) ||
         !buf_add(&text, str_skip(json, end)))
         abort(); /* the result is shorter */
     struct model_resource *r = model_decode_stored(MODEL_MODULE, buf_str(&text), e);
     buf_finish(&text);
+    if (r != NULL && !is_large) {
+        free(r->module.payload);
+        r->module.payload = mem_printf("%.*s", (int)source.len, source.p);
+    }
     return r;
 }
 

@@ -12,6 +12,7 @@
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
+#include "core/codec/json/json_view.h"
 #include "core/io/timeout.h"
 #include "script/compiler/compiler.h"
 #include "state/change/pipeline/change.h"
@@ -44,14 +45,23 @@ struct recompile {
 
 static const struct str MODULE_KEYS = {"module", sizeof("module")};
 
-static bool is_outdated(const struct model_resource *r, bool any_compiler)
+static json_t *parse_member(const struct json_view *object, struct str name)
 {
-    const json_t *compiled = r->module.compiled;
-    const json_int_t generation = json_get_int(compiled, "generation");
-    if (generation != COMPILER_GENERATION)
-        return generation < COMPILER_GENERATION;
-    const struct str by = json_text_member(compiled, "compiler");
-    return any_compiler && !str_eq(by, str_of(compiler_version()));
+    const struct str text = json_view_get(object, name);
+    return text.len > 0 ? json_text_parse(text, NULL) : NULL;
+}
+
+/* Each start asks this of each module, so the module is not decoded. */
+static bool is_outdated(struct str stored, bool any_compiler)
+{
+    struct json_view compiled;
+    if (!json_view_open_value(&compiled, json_view_find(stored, STR("compiled"))))
+        return true;
+    json_auto_t *generation = parse_member(&compiled, STR("generation"));
+    if (json_integer_value(generation) != COMPILER_GENERATION)
+        return json_integer_value(generation) < COMPILER_GENERATION;
+    json_auto_t *by = parse_member(&compiled, STR("compiler"));
+    return any_compiler && !str_eq(json_text_str(by), str_of(compiler_version()));
 }
 
 static void enqueue(struct recompile *c, struct str key, bool any_compiler)
@@ -106,15 +116,13 @@ static struct model_resource *read_module(struct recompile *c, const struct cand
     struct model_resource *r = NULL;
     if (store_read_begin(c->store, &read, &e) != ERR_OK)
         return NULL;
-    if (store_get(read, STORE_RESOURCES, m->key, &value)) {
+    if (store_get(read, STORE_RESOURCES, m->key, &value) &&
+        is_outdated(store_value_json(value), m->any_compiler)) {
         *revision = store_value_revision(value);
         r = model_decode_stored(MODEL_MODULE, store_value_json(value), &e);
     }
     store_read_close(read);
-    if (r == NULL || is_outdated(r, m->any_compiler))
-        return r;
-    model_destroy(r);
-    return NULL;
+    return r;
 }
 
 static struct job_failures_subject subject_of(struct str key)

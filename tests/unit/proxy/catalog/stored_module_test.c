@@ -72,6 +72,18 @@ static void a_replaced_source_keeps_the_digest_of_its_canary(void **state)
     model_destroy(stable);
 }
 
+static void a_canary_keeps_its_long_source(void **state)
+{
+    (void)state;
+    const size_t groups = 8192;
+    struct model_resource *r =
+        decode(groups, "YQ==\",\"header\":\"X-Canary\",\"versionOf\":\"stable");
+    assert_string_equal(r->module.version_of, "stable");
+    assert_int_equal(strlen(r->module.payload), (4 * groups) + 4);
+    assert_string_equal(r->module.payload + (4 * (groups - 1)), "YWFhYQ==");
+    model_destroy(r);
+}
+
 static void the_paths_of_a_file_share_an_equal_compiled_form(void **state)
 {
     (void)state;
@@ -111,6 +123,7 @@ int main(void)
         cmocka_unit_test(a_small_source_stays),
         cmocka_unit_test(a_large_source_still_tells_versions_apart),
         cmocka_unit_test(a_replaced_source_keeps_the_digest_of_its_canary),
+        cmocka_unit_test(a_canary_keeps_its_long_source),
         cmocka_unit_test(the_paths_of_a_file_share_an_equal_compiled_form),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
