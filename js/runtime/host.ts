@@ -197,6 +197,7 @@ export interface Host {
     recall(handle: number): void; // the upstream's response is not waited for any more
     enter(handle: number, module: number): void; // a function of that module of the route comes next
     enterLayer(handle: number, layer: number): boolean; // the same for the layer before or after the running one; false: not possible
+    noteAuthor(handle: number, status: number): void; // the running layer has chosen that error status
     failure(handle: number): string | undefined; // its text, if the upstream's response stands for a failure of the service
     passFailure(handle: number): boolean; // the request fails like its last fetch of the service; false: none has failed
     load(module: number): void; // that module's top-level code comes, or goes on

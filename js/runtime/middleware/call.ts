@@ -42,6 +42,7 @@ interface Shared {
     readonly method: string;
     phase: HostPhase | undefined; // while the host waits for next() or the result
     received: Response | undefined; // in the response phase
+    status: number; // of the response that a first next() has given last; 0: none
     further: (Response | undefined)[] | undefined; // the responses of the other calls
     url: string | undefined; // of the last first call; undefined: the request's
     strippedLength: number | undefined; // before that call changed the path
@@ -117,7 +118,7 @@ export class MiddlewareCall {
         this.request = request;
         this.outer = outer;
         this.index = outer === undefined ? 0 : outer.index + 1;
-        this.shared = outer?.shared ?? { layers: NO_LAYERS, method: request.method, phase: undefined, received: undefined, further: undefined, url: undefined, strippedLength: undefined };
+        this.shared = outer?.shared ?? { layers: NO_LAYERS, method: request.method, phase: undefined, received: undefined, status: 0, further: undefined, url: undefined, strippedLength: undefined };
         this.body = peekContent(request);
         this.running = undefined;
         this.outcome = Outcome.Pending;
@@ -293,6 +294,7 @@ export class MiddlewareCall {
     #receive(response: Response): void {
         const failure = response.status >= 400 ? this.failure() : undefined;
         this.phase = Phase.Response;
+        this.shared.status = response.status;
         if (failure === undefined) this.first?.resolve(response);
         else this.first?.reject(failure);
         this.first = undefined;
@@ -337,6 +339,7 @@ export class MiddlewareCall {
     protected respond(result: Response): void {
         const { received, further } = this.shared;
         const outer = this.outer;
+        if (result.status >= 400 && result.status !== this.shared.status) host.noteAuthor(this.state.handle, result.status);
         if (outer !== undefined) {
             const isReceived = passesOn(result, received) || further?.some((response) => passesOn(result, response)) === true;
             const handed = isReceived ? result : handOver(result, received);

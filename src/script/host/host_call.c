@@ -182,6 +182,18 @@ static JSValueRef enter_layer(HOST_PARAMETERS)
     return JSValueMakeBoolean(ctx, true);
 }
 
+/* noteAuthor(handle, status): the running layer has chosen that error status */
+static JSValueRef note_author(HOST_PARAMETERS)
+{
+    struct script_run *r = vm_state_find(vm_entry_vm(), host_number(ctx, argc, argv, 0));
+    const double status = host_number(ctx, argc, argv, 1);
+    if (r != NULL && status >= 0 && status <= UINT16_MAX) {
+        r->author = r->module;
+        r->author_status = (uint16_t)status;
+    }
+    return JSValueMakeUndefined(ctx);
+}
+
 /* load(module): that module's top-level code starts or continues; an index in the route's order */
 static JSValueRef load(HOST_PARAMETERS)
 {
@@ -294,6 +306,7 @@ const struct host_function host_call_functions[] = {
     {"calling", calling},
     {"enter", enter},
     {"enterLayer", enter_layer},
+    {"noteAuthor", note_author},
     {"load", load},
     {"exportFault", export_fault},
     {"done", done},

@@ -59,6 +59,8 @@ struct script_run {
     struct ilist_node node;        /* in the program's runs */
     struct script_module *module;  /* the module whose function was called last */
     struct script_module *watcher; /* the module that called watchEvents() */
+    struct script_module *author;  /* see script_author.h; NULL: none */
+    uint16_t author_status;
     struct script_exchange
         *x; /* NULL: detached; the request has ended but the run continues (script_wait_until.h) */
     double handle;

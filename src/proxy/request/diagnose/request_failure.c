@@ -223,8 +223,9 @@ static void describe_status(const struct proxy_request *r, struct request_failur
     } else if (is_module && request_failure_policy_of(r->modules->outcome.module).len > 0) {
         describe_policy_module(r, f);
     } else if (is_module) {
+        const struct script_author *author = &r->modules->author;
         set_cause(f, "module_status", "module");
-        f->entry.name = r->modules->outcome.module;
+        f->entry.name = author->status == status ? author->module : r->modules->outcome.module;
         set_reason(f, "module %.*s responded with %u",
                    STR_ARG(catalog_route_module_label(r->route, f->entry.name)), status);
     } else {

@@ -6,6 +6,7 @@
 #include "core/shm/node_canaries.h"
 #include "proxy/request/proxy_request.h"
 #include "script/script.h"
+#include "script/script_author.h"
 
 struct first_event;
 struct module_continuation;
@@ -74,6 +75,7 @@ struct proxy_modules {
     struct str chosen_url;   /* by next(); empty: none */
     struct str client_range; /* its Range, until the request starts over without */
     struct script_outcome outcome;
+    struct script_author author;
     enum script_shortage shortage; /* of that call */
     /* Only in a continuation: its parent's state, and the path that the program has fetched. */
     const struct module_continuation *continuation;

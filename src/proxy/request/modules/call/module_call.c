@@ -51,6 +51,8 @@ static void on_call_done(void *user, const struct script_outcome *outcome)
     m->x.shortage = SCRIPT_SHORTAGE_NONE;
     m->outcome = *outcome;
     m->outcome.request_body = NULL;
+    if (r->run != NULL)
+        m->author = script_author_of(r->run);
     if (outcome->request_body != NULL)
         adopt_request_body(r, outcome->request_body);
     module_memory_settle(r);
