@@ -13,6 +13,7 @@
 #include "control/admin/module_labels.h"
 #include "control/admin/resources/admin_stored.h"
 #include "control/admin/resources/canary_reports.h"
+#include "control/admin/status/admin_stats_files.h"
 #include "control/admin/status/admin_stats_history.h"
 #include "control/admin/status/admin_stats_merge.h"
 #include "control/admin/status/admin_stats_row.h"
@@ -55,7 +56,8 @@ struct admin_stats {
 };
 
 struct row {
-    struct model_ref ref; /* points into the store */
+    struct model_ref ref; /* points into the store, or into file */
+    json_t *file;         /* see admin_stats_files_find(); NULL: the row has only ref */
     double value;
 };
 
@@ -65,12 +67,27 @@ struct list {
     enum node_series_kind kind;
     admin_stats_value_fn value; /* NULL: sort by name */
     struct str ns;              /* namespace filter; "": all */
+    json_t *files;              /* NULL: each stored module has a row */
     VEC_OF(struct row);
 };
 
 static struct named_series_name name_of(enum node_series_kind kind, const struct model_ref *ref)
 {
     return (struct named_series_name){.kind = kind, .ns = ref->ns, .name = ref->name};
+}
+
+/* Returns the number of stored names that a row covers. */
+static size_t name_count(const struct row *row)
+{
+    return row->file != NULL ? json_array_size(json_object_get(row->file, "names")) : 1;
+}
+
+static struct named_series_name name_at(const struct list *l, const struct row *row, size_t i)
+{
+    struct named_series_name name = name_of(l->kind, &row->ref);
+    if (row->file != NULL)
+        name.name = json_text_str(json_array_get(json_object_get(row->file, "names"), i));
+    return name;
 }
 
 static bool add_row(void *user, struct str key, struct str value)
@@ -81,10 +98,17 @@ static bool add_row(void *user, struct str key, struct str value)
     if (!model_key_parse(key, &row.ref) ||
         (l->kind == NODE_SERIES_NAMESPACE && l->ns.len > 0 && !str_eq(row.ref.name, l->ns)))
         return true;
+    row.file = admin_stats_files_find(l->files, &row.ref);
+    if (!str_eq(name_at(l, &row, 0).name, row.ref.name))
+        return true;
+    if (name_count(&row) > 1)
+        row.ref.name = json_text_member(row.file, "moduleFile");
     if (l->value != NULL) {
-        const struct named_series_name name = name_of(l->kind, &row.ref);
         struct node_series_sums sums = {0};
-        named_series_read(l->series, &name, &sums);
+        for (size_t i = 0; i < name_count(&row); i++) {
+            const struct named_series_name name = name_at(l, &row, i);
+            named_series_read(l->series, &name, &sums);
+        }
         row.value = l->value(&sums);
     }
     vec_push(l, row);
@@ -119,24 +143,65 @@ static bool is_merged(const struct admin_request *rq)
     return is_cluster_wide(rq) && rq->admin->options.cluster.query != NULL;
 }
 
-/* Returns a row with its last use and the requested minutes. Delayed responses have neither. */
-static json_t *row_of(const struct admin_request *rq, const struct named_series *s,
-                      const struct named_series_name *name, const struct node_series_sums *sums)
+static const struct admin_stats_history *history_of(const struct admin_request *rq)
+{
+    return rq->stats == NULL && !is_merged(rq) ? rq->admin->history : NULL;
+}
+
+static int64_t last_use(const struct admin_request *rq, const struct named_series *s,
+                        const struct named_series_name *name, const struct node_series_sums *sums)
+{
+    const struct admin_stats_history *history = history_of(rq);
+    return history != NULL ? admin_stats_history_last_use(history, name, sums)
+                           : named_series_last_use(s, name);
+}
+
+static void put_last_use(json_t *row, int64_t used)
 {
     char time[NOW_RFC3339_SIZE];
-    uint64_t minutes = 0;
-    const struct admin_stats_history *history =
-        rq->stats == NULL && !is_merged(rq) ? rq->admin->history : NULL;
-    json_t *row = admin_stats_row(s, name, sums);
-    const int64_t used = history != NULL ? admin_stats_history_last_use(history, name, sums)
-                                         : named_series_last_use(s, name);
     if (used > 0) {
         now_rfc3339(used, time);
         json_put(row, "lastUsedAt", json_string(time));
     }
+}
+
+/* Returns a row with its last use and the requested minutes. Delayed responses have neither. */
+static json_t *row_of(const struct admin_request *rq, const struct named_series *s,
+                      const struct named_series_name *name, const struct node_series_sums *sums)
+{
+    uint64_t minutes = 0;
+    const struct admin_stats_history *history = history_of(rq);
+    json_t *row = admin_stats_row(s, name, sums);
+    put_last_use(row, last_use(rq, s, name, sums));
     if (history != NULL && str_to_u64(admin_request_param(rq, ADMIN_REQUEST_MINUTES),
                                       ADMIN_STATS_HISTORY_MINUTES, &minutes))
         json_put(row, "minutes", admin_stats_history_minutes(history, name, sums, minutes));
+    return row;
+}
+
+/* Adds up the histograms, so that the quantiles are those of all the file's calls. */
+static json_t *row_of_file(const struct admin_request *rq, const struct list *l,
+                           const struct row *file)
+{
+    const struct named_series_name whole = name_of(l->kind, &file->ref);
+    struct named_series *total = named_series_open_empty(rq->admin->options.node);
+    for (size_t i = 0; i < name_count(file); i++) {
+        const struct named_series_name name = name_at(l, file, i);
+        struct node_series_sums all = {0};
+        named_series_read(l->series, &name, &all);
+        const int64_t used = last_use(rq, l->series, &name, &all);
+        for (uint32_t f = 0; f < NAMED_SERIES_FUNCTIONS; f++) {
+            struct node_series_sums part = {0};
+            named_series_read_function(l->series, &name, f, &part);
+            named_series_add(total, &whole, f, &part, used);
+        }
+    }
+    struct node_series_sums sums = {0};
+    named_series_read(total, &whole, &sums);
+    json_t *row = admin_stats_row(total, &whole, &sums);
+    put_last_use(row, named_series_last_use(total, &whole));
+    (void)json_object_update(row, file->file);
+    named_series_close(total);
     return row;
 }
 
@@ -195,7 +260,8 @@ static void collect(struct list *l, struct store_read *read)
         qsort(l->v, l->n, sizeof(*l->v), compare);
 }
 
-/* Returns the requested page of a kind, and sets *count to the total. */
+/* Returns the requested page of a kind, and sets *count to the total. The overview of all kinds has
+ * one row for each file of a site. */
 static json_t *list_kind(const struct admin_request *rq, const struct named_series *s,
                          struct store_read *read, enum node_series_kind kind,
                          const struct admin_request_page *page, size_t *count)
@@ -204,10 +270,16 @@ static json_t *list_kind(const struct admin_request *rq, const struct named_seri
                      .kind = kind,
                      .value = admin_stats_row_value(admin_request_param(rq, ADMIN_REQUEST_SORT)),
                      .ns = admin_request_scope(rq)};
+    if (kind == NODE_SERIES_MODULE && rq->part_count == 0)
+        l.files = admin_stats_files_read(read, l.ns);
     collect(&l, read);
     json_t *reports = reports_for(rq, read, kind);
     json_t *array = json_array();
     for (size_t i = page->offset; i < l.n && i - page->offset < page->limit; i++) {
+        if (l.v[i].file != NULL) {
+            json_push(array, row_of_file(rq, &l, &l.v[i]));
+            continue;
+        }
         const struct named_series_name name = name_of(kind, &l.v[i].ref);
         struct node_series_sums sums = {0};
         named_series_read(s, &name, &sums);
@@ -218,6 +290,7 @@ static json_t *list_kind(const struct admin_request *rq, const struct named_seri
     if (l.ns.len == 0 && page->offset + page->limit >= l.n)
         add_other(array, s, kind);
     *count = l.n;
+    json_decref(l.files);
     vec_finish(&l);
     return array;
 }

@@ -35,13 +35,15 @@ struct query {
     const char *sort;
     uint64_t limit;
     bool all_nodes;
+    bool by_file;     /* only the modules of the overview, which has one row for each file */
     uint64_t seconds; /* 0: since the server started */
 };
 
 static bool write_path(struct buf *path, const struct query *q, const char *ns)
 {
-    return buf_addf(path, "/api/v1/stats%s%s?limit=%llu", q->kind != NULL ? "/" : "",
-                    q->kind != NULL ? q->kind : "", (unsigned long long)q->limit) &&
+    const char *kind = q->by_file ? NULL : q->kind;
+    return buf_addf(path, "/api/v1/stats%s%s?limit=%llu", kind != NULL ? "/" : "",
+                    kind != NULL ? kind : "", (unsigned long long)q->limit) &&
            (q->seconds == 0 || buf_addf(path, "&seconds=%llu", (unsigned long long)q->seconds)) &&
            api_query_add(path, "name", q->name) && api_query_add(path, "sort", q->sort) &&
            api_query_add(path, "namespace", ns) &&
@@ -73,12 +75,14 @@ static void print_table(const struct query *q, const json_t *data)
 static enum exit_status show(struct command_call *call)
 {
     const char *kind = command_operand(call, 0, NULL);
-    const struct query q = {.kind = kind != NULL ? stats_table_kind(kind) : NULL,
-                            .name = command_operand(call, 1, NULL),
-                            .limit = call->numbers[LIMIT],
-                            .sort = command_has(call, SORT) ? call->values[SORT] : "requests",
-                            .seconds = call->numbers[SECONDS],
-                            .all_nodes = command_has(call, CLUSTER)};
+    struct query q = {.kind = kind != NULL ? stats_table_kind(kind) : NULL,
+                      .name = command_operand(call, 1, NULL),
+                      .limit = call->numbers[LIMIT],
+                      .sort = command_has(call, SORT) ? call->values[SORT] : "requests",
+                      .seconds = call->numbers[SECONDS],
+                      .all_nodes = command_has(call, CLUSTER)};
+    q.by_file = print_is_table(call->globals->format) && q.name == NULL &&
+                str_eq(str_of(q.kind), STR("module"));
     struct client_response response = {0};
     struct buf path;
     buf_init(&path, PATH_MAX_BYTES);
@@ -92,7 +96,7 @@ static enum exit_status show(struct command_call *call)
         return status;
     const json_t *data = json_object_get(response.json, "data");
     if (print_is_table(call->globals->format))
-        print_table(&q, data);
+        print_table(&q, q.by_file ? json_object_get(data, "modules") : data);
     else
         print_value(call->globals->format, data);
     client_response_finish(&response);

@@ -94,8 +94,9 @@ static void add_name(struct table *t, const json_t *row)
     const struct str file = json_text_member(row, "moduleFile");
     const struct str base_name = file.len > 0 ? file : json_text_member(row, "name");
     const char *separator = file.len > 0 ? " " : "/";
-    char *name =
-        mem_printf("%.*s%s%.*s", STR_ARG(ns), ns.len > 0 ? separator : "", STR_ARG(base_name));
+    const struct str site = json_text_member(row, "site");
+    char *name = mem_printf("%.*s%s%.*s%s%.*s", STR_ARG(ns), ns.len > 0 ? separator : "",
+                            STR_ARG(site), site.len > 0 ? " " : "", STR_ARG(base_name));
     table_add(t, str_of(name));
     free(name);
 }
