@@ -38,6 +38,19 @@ const FILES = {
     'service.js': 'export const requestHandler = (ctx) => Response.json(ctx.service());',
     'options.js': 'export const optionsSchema = { $schema: "dgate:options", type: "object", required: ["word"] }; export function requestModifier() {}',
     'slow.js': 'await null; let n = 0; export const requestHandler = () => Response.json([++n]);',
+    'shard.js': 'import { middleware } from "dgate"; export default middleware((request, next) => next(request, { service: request.headers.get("X-Shard") }));',
+    'fan_out.js': 'import { middleware } from "dgate"; export default middleware((request, next, ctx) => ctx.fetchService(request.headers.get("X-Shard"), "/"));',
+    'refuses.js': `import { middleware } from "dgate";
+        export default middleware(async (request, next) => {
+            if (request.url.includes("/refused")) return new Response("no", { status: 403 });
+            const response = await next(request);
+            return request.url.includes("/late") ? new Response("bad", { status: 502 }) : response;
+        });`,
+    'changes.js': `import { middleware } from "dgate";
+        export default middleware(async (request, next) => {
+            const response = await next(request);
+            return new Response(response.body, request.url.includes("/changed") ? { status: 404 } : response);
+        });`,
     'www/request/a.txt': 'file',
     'www/handler/a.txt': 'file',
 };
@@ -269,10 +282,41 @@ test('people see the path of a file, and its stored name stays', (t) => withSite
     await until('the trace', async () => (await get('/a')) && text !== undefined);
     assert.match(text, /module src\/fails\.js/);
 
-    const isUnused = async () => (await data('doctor')).some((f) => f.check === 'service_unused' && f.name === 'other');
-    assert.ok(await isUnused());
+    const unused = async () => (await data('doctor')).find((f) => f.check === 'service_unused' && f.name === 'other');
+    assert.equal((await unused()).severity, 'info');
     await get('/c');
-    await until('the request is counted', async () => !(await isUnused()));
+    await until('the request is counted', async () => (await unused()) === undefined);
+}));
+
+test('doctor warns of an unused service only if no module may choose it', (t) => withSite(t, async ({ apply, gateway, upstream }) => {
+    for (const [module, severity] of [['./shard.js', 'info'], ['./fan_out.js', 'info'], ['./site.js', 'warning']]) {
+        await apply({ upstream, module });
+        assert.equal((await gateway.admin('GET', '/api/v1/doctor')).json.data.find((f) => f.check === 'service_unused').severity, severity, module);
+    }
+}));
+
+test('a failure names the middleware that chose the status', (t) => withSite(t, async ({ apply, get, gateway, upstream }) => {
+    await apply({ upstream, module: ['./site.js', './changes.js', './refuses.js'] });
+    const cases = [['/refused', 403, 'refuses.js'], ['/late', 502, 'refuses.js'], ['/refused/changed', 404, 'changes.js'], ['/changed', 404, 'changes.js']];
+    for (const [path, status] of cases) assert.equal((await get(path)).status, status);
+    const failures = async () => (await gateway.admin('GET', '/api/v1/failures')).json.data;
+    await until('the failures', async () => (await failures()).length === cases.length);
+    assert.deepEqual((await failures()).map((f) => [f.path, f.code, f.moduleFile, f.reason]).sort(),
+        cases.map(([path, status, file]) => [path, 'module_status', file, `module ${file} responded with ${status}`]).sort());
+}));
+
+test('stats has one row for each file and site', (t) => withSite(t, async ({ apply, gateway }) => {
+    const site = { '/a': './handler.js', '/b': './handler.js', '/c': { guard: './handler.js', respond: 'open' } };
+    await apply(site, { sites: { 'http://app.test': site, 'http://two.test': { '/a': './handler.js' } } });
+    for (const [Host, path] of [['app.test', '/a'], ['app.test', '/b'], ['app.test', '/b'], ['two.test', '/a']]) await gateway.proxy(path, { headers: { Host } });
+    const data = async (path) => (await gateway.admin('GET', `/api/v1/${path}`)).json.data;
+    assert.deepEqual((await data('stats?sort=requests')).modules.map((m) => [m.site, m.moduleFile, m.names.length, m.requests, m.functions[0].requests]),
+        [['app.test', 'handler.js', 3, 3, 3], ['two.test', 'handler.js', 1, 1, 1]]);
+    assert.deepEqual((await data('stats/module?sort=requests')).map((m) => m.requests), [2, 1, 1, 0]);
+    for (const args of [[], ['module']]) {
+        const { stdout } = await dgate('.', ['--admin', gateway.adminUrl, '-o', 'table', 'stats', ...args]);
+        assert.deepEqual(stdout.match(/\S+ handler\.js +\d+/g).map((row) => row.replace(/ +/g, ' ')), ['app.test handler.js 3', 'two.test handler.js 1']);
+    }
 }));
 
 test('an error about a chain names its files', (t) => withSite(t, async ({ apply, upstream }) => {

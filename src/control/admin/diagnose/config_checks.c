@@ -23,8 +23,10 @@
 #include "control/telemetry/named_series.h"
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
+#include "core/codec/json/json_view.h"
 #include "state/change/gaps/gap_claims.h"
 #include "state/change/gaps/gap_probe.h"
+#include "state/change/stored_resource.h"
 
 enum { KEY_SIZE = 1200 };
 
@@ -39,6 +41,7 @@ struct job {
     json_t *claims;
     /* Of the current namespace: */
     json_t *used_services; /* as keys */
+    bool may_choose;       /* a module may choose a service */
     json_t *schemas;       /* of the modules whose options have references, by name */
     json_t *guarded;       /* the index of a guarded route, by what it guards: see key_of() */
     VEC_OF(struct model_resource *);
@@ -66,9 +69,8 @@ static void note_option_services(struct job *j, struct module_uses uses)
     vec_finish(&uses);
 }
 
-static void note_schema(void *user, const struct model_ref *ref, struct str value)
+static void note_schema(const struct job *j, const struct model_ref *ref, struct str value)
 {
-    const struct job *j = user;
     struct model_resource *r = str_contains(value, STR("\"x-reference\":"))
                                    ? admin_lookup_decode(MODEL_MODULE, value)
                                    : NULL;
@@ -76,6 +78,20 @@ static void note_schema(void *user, const struct model_ref *ref, struct str valu
         (void)json_object_setn(j->schemas, ref->name.p, ref->name.len,
                                options_schema_of(r->module.compiled));
     model_destroy(r);
+}
+
+/* Each way to choose has one of these words. The name itself may come from anywhere. */
+static bool mentions_service(struct str text)
+{
+    return str_contains(text, STR("service")) || str_contains(text, STR("fetchService"));
+}
+
+static void note_module(void *user, const struct model_ref *ref, struct str value)
+{
+    struct job *j = user;
+    note_schema(j, ref, value);
+    if (!j->may_choose)
+        j->may_choose = mentions_service(json_view_find(store_value_json(value), STR("compiled")));
 }
 
 static void note_services(struct job *j, const struct model_route *r)
@@ -107,9 +123,13 @@ static void on_service(void *user, const struct model_ref *ref, struct str value
         json_object_get(j->used_services, qualified) != NULL || has_had_requests(j, ref))
         return;
     struct model_resource *r = admin_lookup_decode(MODEL_SERVICE, value);
-    if (r != NULL && r->service.shared_with.n == 0)
-        (void)findings_add(j->findings, FINDINGS_SERVICE_UNUSED, findings_subject_of(ref),
-                           "no route or policy uses it");
+    if (r != NULL && r->service.shared_with.n == 0) {
+        json_t *finding = findings_add(j->findings, FINDINGS_SERVICE_UNUSED,
+                                       findings_subject_of(ref), "no route or policy uses it%s",
+                                       j->may_choose ? "; a module may choose it" : "");
+        if (j->may_choose)
+            findings_set_severity(finding, FINDINGS_INFO);
+    }
     model_destroy(r);
 }
 
@@ -270,7 +290,8 @@ static void on_namespace(void *user, const struct model_ref *ref, struct str val
     j->used_services = json_object();
     j->guarded = json_object();
     j->schemas = json_object();
-    node_gather_each_in(j->read, MODEL_MODULE, ref->name, note_schema, j);
+    j->may_choose = false;
+    node_gather_each_in(j->read, MODEL_MODULE, ref->name, note_module, j);
     note_option_services(j, module_uses_of(ns));
     policies_each_reference(ns->namespace.policies, note_service, j);
     node_gather_each_in(j->read, MODEL_ROUTE, ref->name, on_route, j);
