@@ -415,8 +415,6 @@ static void become_ready(void *user)
         change_visibility_log_public(c->store);
     }
     open_links(c);
-    log_flush(); /* before the supervisor logs the end of the start or reload */
-    atomic_store(&c->scoreboard->control_ready, cluster_admin_readiness(c->cluster_admin));
     c->ready = true;
     leave_cluster(c->launch->config);
     if (c->cluster != NULL && c->shared == NULL)
@@ -424,6 +422,9 @@ static void become_ready(void *user)
     job_runner_start(c->jobs, JOB_START_READY, &c->job_env);
     if (!offline_is_on && atomic_load(&c->scoreboard->is_reloading) != 0)
         listener_ports_add_to_reload(job_runner_find(c->jobs, &listener_ports_job));
+    /* Last: from now on, the supervisor may end the start or reload, and collect its result. */
+    log_flush();
+    atomic_store(&c->scoreboard->control_ready, cluster_admin_readiness(c->cluster_admin));
 }
 
 static void warn_of_folders(const struct control *c)

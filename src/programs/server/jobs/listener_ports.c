@@ -28,7 +28,7 @@
 
 #define PREFIX STR("listener\0")
 
-enum { WAIT_MS = 2000, RETRY_MS = 1000, LABELS_MAX = 1024 };
+enum { WAIT_MS = 2000, RELOAD_WAIT_MS = 20000, RETRY_MS = 1000, LABELS_MAX = 1024 };
 
 _Static_assert((int)MODEL_LISTENER_PORTS_MAX <= SOCKETS_PORTS_MAX, "every valid state fits");
 
@@ -302,14 +302,19 @@ static void on_retry(struct timeout *t)
     request(container_of(t, struct listener_ports, retry));
 }
 
+static void await_reply(struct listener_ports *p, int ms)
+{
+    if (p->poller != NULL && poll(&(struct pollfd){.fd = p->reply, .events = POLLIN}, 1, ms) > 0)
+        on_reply(p, POLLER_READ);
+}
+
 static void update(struct listener_ports *p)
 {
     const bool had_listeners = p->table.n > 0;
     p->is_stale = true;
     request(p);
-    if (p->poller != NULL && (had_listeners || p->table.n > 0) &&
-        poll(&(struct pollfd){.fd = p->reply, .events = POLLIN}, 1, WAIT_MS) > 0)
-        on_reply(p, POLLER_READ);
+    if (had_listeners || p->table.n > 0)
+        await_reply(p, WAIT_MS);
 }
 
 static const char *const STATES[] = {
@@ -351,15 +356,18 @@ static bool is_in_file(const struct config *c, const char *name)
     return false;
 }
 
-void listener_ports_add_to_reload(const struct listener_ports *p)
+void listener_ports_add_to_reload(struct listener_ports *p)
 {
+    if (p != NULL && p->table.n > 0)
+        await_reply(p, RELOAD_WAIT_MS);
     for (size_t i = 0; p != NULL && i < p->table.n; i++) {
         const struct entry *l = &p->table.v[i];
         const struct port *port = &p->table.ports.v[l->port];
-        if (port->state != FAILED || !is_in_file(p->config, l->name))
+        if (port->state == LISTENING || !is_in_file(p->config, l->name))
             continue;
-        json_auto_t *text = json_sprintf("listener %s: port %u is not open: %s", l->name,
-                                         port->number, port->result.error);
+        json_auto_t *text =
+            json_sprintf("listener %s: port %u is not open: %s", l->name, port->number,
+                         port->state == FAILED ? port->result.error : "it is still pending");
         log_warn("server", "the file is not in effect: %s", json_string_value(text));
         reload_result_add("notInEffect", json_incref(text));
     }

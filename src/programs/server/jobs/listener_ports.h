@@ -12,6 +12,6 @@ struct listener_ports;
 json_t *listener_ports_status(const struct listener_ports *p);
 
 /* Adds each listener of the file whose port is not open to the result of a running reload. */
-void listener_ports_add_to_reload(const struct listener_ports *p);
+void listener_ports_add_to_reload(struct listener_ports *p);
 
 #endif
