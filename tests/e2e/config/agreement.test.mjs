@@ -154,6 +154,16 @@ test('what the machine lacks is rejected by all three', async () => {
     assert.equal((await agree('access log')).outcome, 'rejected');
 });
 
+test('a key that needs a restart fails the dry run, as it does the reload', async () => {
+    write('sites: {}', { port: await freePort() });
+    const dryRun = await run('-o', 'json', 'reload', '--dry-run');
+    assert.deepEqual([dryRun.status, JSON.parse(dryRun.stdout).needsRestart], [1, ['proxy.port']], dryRun.stderr);
+    assert.match(dryRun.stderr, /dgate\.yaml would be only partly in effect; the rest needs a restart/);
+    assert.equal((await reload()).status, 1);
+    write('sites: {}');
+    assert.deepEqual([(await run('reload', '--dry-run')).status, (await reload()).status], [0, 0]);
+});
+
 test('many warnings do not hide a restart or a deletion', async () => {
     const site = (i) => `  http://${'customer-'.repeat(6)}${i}.localhost: { upstream: "localhost:1", /${'x'.repeat(200)}/.*: { access: 10.0.0.0/8 } }`;
     write('sites: {http://gone.localhost: {respond: a}}');

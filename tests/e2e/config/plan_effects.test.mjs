@@ -180,6 +180,7 @@ for (const storage of [{}, { storage: { type: 'memory' } }]) {
         assert.match(same.stdout, /^0 to create, 0 to change, 0 to delete[^]*keeps the workers/, same.stderr);
         const { status, stdout, stderr } = await preview(site({ upstream }, { workers: 3, tags: ['new'] }));
         assert.equal(status, 1, stderr);
+        assert.match(stderr, /a guard is lost/);
         assert.match(stdout, /- route default\/app.test_admin\n[^]*403 -> 200[^]*Needs a restart: workers\nThe reload replaces the workers/);
         const diff = await dgate(gateway.dir, ['diff', '-f', gateway.file], { env: { DGATE_ADMIN_API: gateway.adminUrl, BACKEND: 'localhost:3000' } });
         assert.match(diff.stderr, /a reload of .* would delete route default\/app.test_admin/);

@@ -77,9 +77,14 @@ static enum exit_status print_result(const struct server_file *f, const char *na
     return EXIT_STATUS_FAILED;
 }
 
+static const char *name_of(const struct server_file *f)
+{
+    return f->path != NULL ? f->path : "the default configuration";
+}
+
 static enum exit_status no_server(const struct server_file *f)
 {
-    diag_error("no server runs with %s", f->path != NULL ? f->path : "the default configuration");
+    diag_error("no server runs with %s", name_of(f));
     diag_hint("name the server's file with --config");
     return EXIT_STATUS_UNREACHABLE;
 }
@@ -106,7 +111,7 @@ static enum exit_status check_environment(const struct server_file *f)
 /* Sets *is_rejected to false if the server may use the new bundles. */
 static enum exit_status request(struct server_file *f, bool *is_rejected)
 {
-    const char *name = f->path != NULL ? f->path : "the default configuration";
+    const char *name = name_of(f);
     if (!server_file_bundle(f, NULL))
         return print_outcome(name, RELOAD_RESULT_REJECTED);
     const int fd = reload_socket_connect(f->path, 0);
@@ -145,8 +150,11 @@ static enum exit_status preview(const struct server_file *f, struct plan_effects
         !offline_config_bundle(f->path, json_object_get(p->input, "after")))
         return EXIT_STATUS_FAILED;
     const enum exit_status status = plan_effects_of_reload(p, f->globals);
+    const bool needs_restart = json_array_size(json_object_get(p->input, "needsRestart")) > 0;
+    if (needs_restart)
+        diag_error("%s would be only partly in effect; the rest needs a restart", name_of(f));
     diag_note("dry run: nothing was changed");
-    return status;
+    return needs_restart && status == EXIT_STATUS_OK ? EXIT_STATUS_FAILED : status;
 }
 
 static enum exit_status dry_run(const struct server_file *f)
