@@ -11,9 +11,9 @@ struct node_segment;
 uint64_t node_upstream_key(const struct node_segment *s, struct str ns, struct str service,
                            struct str url);
 
-/* Records why an endpoint failed a health check or a request, in core/shm/node_failures.h. detail
- * may be NULL. */
-void node_upstream_add_error(struct node_segment *s, uint64_t key, bool is_check, const char *why,
-                             const char *detail);
+/* Records why an endpoint failed a health check or a request, in core/shm/node_failures.h. code
+ * and detail may be NULL. */
+void node_upstream_add_error(struct node_segment *s, uint64_t key, bool is_check, const char *code,
+                             const char *why, const char *detail);
 
 #endif

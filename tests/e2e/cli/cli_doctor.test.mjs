@@ -108,6 +108,18 @@ test('unused and unreachable services, before any request', async () => {
     assert.equal((await cli(gateway.adminUrl, 'doctor -n services')).status, 1);
 });
 
+test('a connection test disproves an earlier failure to connect', async (t) => {
+    const port = await freePort();
+    await apply('late', { services: [{ name: 'late', urls: [`http://127.0.0.1:${port}`] }], routes: [route('a', '/a', { service: 'late' })] });
+    assert.equal((await gateway.proxy('/a', { headers: { Host: 'late.test' } })).status, 502);
+    assert.equal((await get('service-health/late?namespace=late')).urls[0].lastError.code, 'connect_failed');
+    const late = http.createServer();
+    await new Promise((done) => late.listen(port, '127.0.0.1', done));
+    t.after(() => late.close().closeAllConnections());
+    const isUnreachable = async (options) => names(await findings('late', options)).includes('service_unreachable late');
+    assert.deepEqual([await isUnreachable('--no-connect'), await isUnreachable()], [true, false]);
+});
+
 test('certificates that do not fit or expire', async () => {
     await apply('certs', {
         domains: [{ name: 'good', patterns: ['a.good.test', '*.good.test'], ...certificate(['*.good.test'], 90) }, { name: 'soon', patterns: ['soon.test'], ...certificate(['soon.test'], 5) },

@@ -18,6 +18,7 @@
 #include "core/shm/node_segment.h"
 #include "core/shm/node_series.h"
 #include "core/shm/node_token_rejections.h"
+#include "proxy/upstream/health/endpoint_error.h"
 #include "state/change/stored_resource.h"
 
 struct job {
@@ -246,8 +247,7 @@ static struct str endpoint_problem(const struct job *j, const struct model_ref *
         return json_text_str(probe);
     /* An ejection lasts until the next request, so a connection test is more recent. */
     if (!is_down && probe != NULL &&
-        str_contains(json_text_member(error, "reason"),
-                     str_of(exchange_reset_text(EXCHANGE_CONNECT))))
+        str_eq(json_text_member(error, "code"), STR(ENDPOINT_ERROR_CONNECT)))
         return STR("");
     if (!is_down && !json_get_bool(endpoint, "ejected") && !json_get_bool(error, "current"))
         return STR("");

@@ -17,11 +17,11 @@
 #include "core/shm/node_recoveries.h"
 #include "core/shm/node_segment.h"
 #include "core/shm/node_upstream.h"
-#include "http/exchange.h"
 #include "proxy/upstream/balancer/balancer.h"
 #include "proxy/upstream/balancer/slow_start.h"
 #include "proxy/upstream/discovery/discovery.h"
 #include "proxy/upstream/endpoint_set.h"
+#include "proxy/upstream/health/endpoint_error.h"
 #include "proxy/upstream/host_addresses.h"
 #include "state/change/stored_resource.h"
 #include "state/store/store.h"
@@ -64,6 +64,8 @@ static void add_last_error(json_t *out, struct node_segment *node, uint64_t key,
              json_pack("{s:s, s:o, s:o, s:b}", "time", time, "reason", json_text_string(e.reason),
                        "source", json_text_string(e.source), "current",
                        (int)(info->probe == NODE_HEALTH_DOWN || is_unhealed)));
+    if (e.code.len > 0)
+        json_put_str(json_object_get(out, "lastError"), "code", e.code);
 }
 
 /* Another service may have reached the endpoint's server since this one failed to connect. */
@@ -74,8 +76,8 @@ static void apply_recovery(json_t *out, struct node_segment *node, uint64_t key,
     json_t *error = json_object_get(out, "lastError");
     if (error == NULL || str_eq(json_text_member(out, "state"), STR("down")) ||
         !node_failures_newest(node_segment_failures(node), key, false, text, &e) ||
-        !(str_contains(e.reason, str_of(exchange_reset_text(EXCHANGE_CONNECT))) ||
-          str_contains(e.reason, str_of(exchange_reset_text(EXCHANGE_CONNECT_TIMEOUT)))) ||
+        !(str_eq(e.code, STR(ENDPOINT_ERROR_CONNECT)) ||
+          str_eq(e.code, STR(ENDPOINT_ERROR_CONNECT_TIMEOUT))) ||
         !node_recoveries_since(node, url, e.time_ms))
         return;
     json_put_bool(error, "current", false);

@@ -31,6 +31,7 @@
 #include "proxy/upstream/balancer/balancer.h"
 #include "proxy/upstream/balancer/slow_start.h"
 #include "proxy/upstream/endpoint_set.h"
+#include "proxy/upstream/health/endpoint_error.h"
 
 enum { DISCOVERY_POLL_MS = 5, RETRY_STRIDES = 3 };
 
@@ -530,7 +531,8 @@ static void report(struct proxy_request *r, bool ok, const char *why)
     }
 }
 
-static void add_error(const struct proxy_request *r, const char *why, const char *detail)
+static void add_error(const struct proxy_request *r, const char *code, const char *why,
+                      const char *detail)
 {
     const struct proxy_balancer_state *c = &r->attempt.balancer;
     const struct node_health_handle *of = health_of(r);
@@ -538,7 +540,7 @@ static void add_error(const struct proxy_request *r, const char *why, const char
         of = &r->service->health[c->index];
         detail = detail != NULL ? detail : c->address->endpoint.address.text;
     }
-    node_upstream_add_error(r->proxy->options.node, of->key, false, why, detail);
+    node_upstream_add_error(r->proxy->options.node, of->key, false, code, why, detail);
 }
 
 void proxy_balancer_on_response(struct proxy_request *r)
@@ -558,7 +560,7 @@ void proxy_balancer_on_response(struct proxy_request *r)
         char why[16];
         (void)snprintf(why, sizeof(why), "status %u", (unsigned)status);
         if (failure_attribution_status_counts(r)) {
-            add_error(r, why, NULL);
+            add_error(r, NULL, why, NULL);
             report(r, false, why);
         }
     } else if (node_health_is_tracked(node_segment_health(r->proxy->options.node), health_of(r))) {
@@ -576,7 +578,7 @@ void proxy_balancer_on_failure(struct proxy_request *r)
     if (is_failure && observes(r))
         proxy_latency_on_failure(r);
     if (is_failure) {
-        add_error(r,
+        add_error(r, a->timed_out ? NULL : endpoint_error_code(a->reset.code),
                   a->timed_out ? "timed out waiting for the response"
                                : exchange_reset_text(a->reset.code),
                   a->reset.detail);

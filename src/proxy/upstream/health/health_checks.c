@@ -26,6 +26,7 @@
 #include "http/client/raw_connect.h"
 #include "http/tls/tls_client_config.h"
 #include "proxy/upstream/endpoint_set.h"
+#include "proxy/upstream/health/endpoint_error.h"
 #include "proxy/upstream/health/health_grpc.h"
 #include "proxy/upstream/health/health_head.h"
 #include "proxy/upstream/health/health_slots.h"
@@ -145,12 +146,12 @@ static void sum_up(struct target *url)
         set_probe(url, probe);
 }
 
-static void record_result(struct target *t, bool ok, const char *why)
+static void record_result(struct target *t, bool ok, const char *code, const char *why)
 {
     const struct model_service *s = t->service->model;
     t->has_result = true;
     if (!ok)
-        node_upstream_add_error(t->service->checks->options.node, t->key, true, why, NULL);
+        node_upstream_add_error(t->service->checks->options.node, t->key, true, code, why, NULL);
     if (t->probe == (ok ? NODE_HEALTH_UP : NODE_HEALTH_DOWN)) {
         t->streak = 0;
         return;
@@ -208,7 +209,7 @@ static void on_head(void *user, const struct http_head *head)
     char why[128];
     (void)snprintf(why, sizeof(why), "status %u%s", (unsigned)head->status,
                    health_head_hint(head->status));
-    record_result(t, is_success(t->service->model, head->status), why);
+    record_result(t, is_success(t->service->model, head->status), NULL, why);
     if (head->status == 101)
         end_check(t);
 }
@@ -222,7 +223,7 @@ static void on_done(void *user, const struct buffered_request_result *result)
         char text[256];
         (void)snprintf(text, sizeof(text), "%s%s%s", exchange_reset_text(why->code),
                        why->detail != NULL ? ": " : "", why->detail != NULL ? why->detail : "");
-        record_result(t, false, text);
+        record_result(t, false, endpoint_error_code(why->code), text);
     }
     end_check(t);
 }
@@ -262,11 +263,11 @@ static void send_check(struct target *t, const struct upstream_url *url)
     buffered_request_start(&t->request, &request, &options);
 }
 
-static void on_grpc_done(void *user, bool ok, const char *why)
+static void on_grpc_done(void *user, bool ok, const char *code, const char *why)
 {
     struct target *t = user;
     t->grpc = NULL;
-    record_result(t, ok, why);
+    record_result(t, ok, code, why);
     end_check(t);
 }
 
@@ -290,7 +291,7 @@ static void on_connect(void *user, struct http_wire *wire, const struct exchange
         on_done(t, &(struct buffered_request_result){.reset = *why});
         return;
     }
-    record_result(t, true, "connected");
+    record_result(t, true, NULL, "connected");
     end_check(t);
 }
 
@@ -375,7 +376,7 @@ static void on_timer(struct timeout *timer)
     }
     assert(t->state == CHECKING);
     if (!t->has_result)
-        record_result(t, false, "timed out");
+        record_result(t, false, NULL, "timed out");
     end_check(t);
 }
 

@@ -8,6 +8,7 @@
 #include "core/base/container.h"
 #include "core/base/mem.h"
 #include "core/codec/http/grpc_health.h"
+#include "proxy/upstream/health/endpoint_error.h"
 #include "proxy/upstream/health/health_head.h"
 #include "proxy/upstream/upstream_transport.h"
 #include "proxy/upstream/upstream_url.h"
@@ -20,7 +21,7 @@ struct health_grpc {
     struct buffered_request request;
     struct buf body;
     uint64_t grpc_status;
-    void (*done)(void *user, bool ok, const char *why);
+    void (*done)(void *user, bool ok, const char *code, const char *why);
     void *user;
 };
 
@@ -74,10 +75,13 @@ static void on_done(void *user, const struct buffered_request_result *result)
     struct health_grpc *g = user;
     char why[WHY_SIZE];
     const bool ok = evaluate(g, result, why);
-    void (*done)(void *user, bool ok, const char *why) = g->done;
+    const char *code = result->outcome != BUFFERED_REQUEST_COMPLETE
+                           ? endpoint_error_code(result->reset.code)
+                           : NULL;
+    void (*done)(void *user, bool ok, const char *code, const char *why) = g->done;
     user = g->user;
     health_grpc_cancel(g);
-    done(user, ok, why);
+    done(user, ok, code, why);
 }
 
 struct health_grpc *health_grpc_start(const struct health_grpc_options *options)

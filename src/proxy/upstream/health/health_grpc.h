@@ -13,8 +13,9 @@ struct health_grpc_options {
     const struct model_service *service;
     const struct upstream_url *url;
     struct tls_client_config *tls_config; /* may be NULL */
-    /* Called once, from the loop, unless the check is canceled. why explains a failure. */
-    void (*done)(void *user, bool ok, const char *why);
+    /* Called once, from the loop, unless the check is canceled. why explains a failure, and code
+     * is from endpoint_error_code(). */
+    void (*done)(void *user, bool ok, const char *code, const char *why);
     void *user;
 };
 
