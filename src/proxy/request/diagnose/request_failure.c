@@ -144,9 +144,10 @@ static void describe_error(const struct proxy_request *r, struct request_failure
 
 /* --- requests without a complete response --- */
 
+/* A TCP session has a reason, but no steps and no code. */
 static bool ended_by(const struct proxy_request *r, enum exchange_reset_code code)
 {
-    return str_eq(str_of(r->abort_reason), str_of(exchange_reset_text(code)));
+    return r->step == PROXY_CLOSED && r->abort_reason != NULL && r->abort_code == code;
 }
 
 static void describe_no_response(const struct proxy_request *r, struct request_failure *f)

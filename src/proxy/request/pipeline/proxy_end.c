@@ -67,6 +67,7 @@ static void release(struct proxy_request *r)
 
 void proxy_end_reset(struct proxy_request *r, enum exchange_reset_code why)
 {
+    r->abort_code = why;
     r->abort_reason = exchange_reset_text(why);
     r->step = PROXY_CLOSED;
     release(r);
