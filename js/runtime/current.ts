@@ -8,9 +8,12 @@ import type { MiddlewareCall } from "./middleware/call";
 import type { Untrusted } from "./own_origin";
 import type { Request } from "./web/request";
 
+// What the host rejects with, unless it has only a text.
+export type Failure = [text: string, code: string];
+
 export interface Waiting {
     settle(value: unknown): void;
-    fail(text: string): void;
+    fail(text: string, code?: string): void;
     abort?: ((reason: Error) => void) | undefined; // the request has ended first
 }
 

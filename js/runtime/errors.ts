@@ -11,6 +11,9 @@ export class GatewayError extends Error {
     }
 }
 
+// Node's codes for the errors of fetch(), which have no such property themselves.
+export const fetchErrorCodes = new WeakMap<Error, string>();
+
 export interface Source {
     name: string; // the path of a site's file, or else the module's name
     id: string; // for the host

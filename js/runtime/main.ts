@@ -23,7 +23,7 @@ import { builtinNamed } from "./builtins";
 import { fetch } from "./builtins/http";
 import { run, sweepContexts } from "./chain";
 import { logLine, makeConsole } from "./console";
-import { beginCall, setCurrent, sweepRequests, takeWaiting, visitNumber } from "./current";
+import { beginCall, setCurrent, sweepRequests, takeWaiting, visitNumber, type Failure } from "./current";
 import { TextDecoder, TextEncoder } from "./encoding";
 import { installDigits } from "./digits";
 import { makeFunction } from "./dynamic_function";
@@ -99,8 +99,9 @@ host.install([
         setCurrent(handle);
         const w = takeWaiting(handle, ticket, outcome === 2);
         if (w === undefined) return;
-        if (outcome === 0) w.fail(String(value));
-        else w.settle(value);
+        if (outcome !== 0) w.settle(value);
+        else if (value === null || typeof value !== "object") w.fail(String(value));
+        else w.fail((value as Failure)[0], (value as Failure)[1]);
         drain();
     },
 

@@ -10,14 +10,6 @@ import { SocketStandIn } from "./socket_stand_in";
 // fetch() sets these itself.
 const FRAMING = ["connection", "content-length", "expect", "keep-alive", "transfer-encoding"];
 
-// Libraries retry by these codes. fetch() has only a message.
-const CODES: [RegExp, string][] = [
-    [/refused/i, "ECONNREFUSED"],
-    [/resolve|no such host/i, "ENOTFOUND"],
-    [/timed? ?out/i, "ETIMEDOUT"],
-    [/reset|closed/i, "ECONNRESET"],
-];
-
 // ([url][, options][, callback])
 function optionsOf([first, second]: unknown[]): Options {
     const hasUrl = typeof first === "string" || first instanceof URL;
@@ -165,7 +157,7 @@ export class ClientRequest extends streams().Writable {
         const init = { method: this.method, headers, body, redirect: "manual", rawTarget: this.path, signal: this.#controller.signal };
         this.#fetchInTurn(init as DGateFetchOptions).then(
             (response) => this.#respond(response),
-            (error: Error) => this.destroy(Object.assign(new Error(error.message), { code: CODES.find(([pattern]) => pattern.test(error.message))?.[1] })),
+            (error: Error) => this.destroy(Object.assign(new Error(error.message), { code: links.fetchErrorCodes.get(error) })),
         );
     }
 

@@ -3,6 +3,7 @@
 import { resume } from "../async_context";
 import { jsonText, requireBytes } from "../body";
 import { addWaiting, currentContext, currentRequest, nextTicket, removeWaiting, requireCurrent, requireOwner } from "../current";
+import { fetchErrorCodes } from "../errors";
 import { fetchHook } from "../fetch_hook";
 import { fetchUrl, isLocalUrl, requireRawTarget } from "../fetch_url";
 import { addMissing, Headers, type HeadersInit } from "../fields";
@@ -161,9 +162,11 @@ function start(call: Call, body: Bytes | undefined, upload?: Upload): Promise<Re
                 }
                 resolve(response);
             },
-            fail: (text) => {
+            fail: (text, code) => {
                 signal?.removeEventListener("abort", onAbort);
-                reject(new TypeError(text));
+                const error = new TypeError(text);
+                if (code !== undefined) fetchErrorCodes.set(error, code);
+                reject(error);
                 upload?.stop(new TypeError(text));
             },
             abort: (reason) => {

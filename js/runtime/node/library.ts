@@ -1,5 +1,6 @@
 // The Node.js library of js/node/main.ts, linked to the runtime library.
 
+import { fetchErrorCodes } from "../errors";
 import { host } from "../host";
 import { keepForFetch } from "../request_end";
 import { startLease } from "../timers";
@@ -8,7 +9,7 @@ import { findBuiltin, registry } from "./registry";
 
 type Library = typeof import("../../node/main");
 
-const links = () => ({ builtin: findBuiltin, bytesOf, bufferOf, crypto: () => registry.crypto(), host, keepForFetch, nodeError, output, startLease });
+const links = () => ({ builtin: findBuiltin, bytesOf, bufferOf, crypto: () => registry.crypto(), fetchErrorCodes, host, keepForFetch, nodeError, output, startLease });
 export type Links = ReturnType<typeof links>;
 
 // The packages write "util/" to avoid Node.js's own module.

@@ -367,6 +367,19 @@ static bool may_retry(const struct fetch *f, const struct exchange_reset *why)
     return why->unsent || (!f->request.has_body && http_head_method_idempotent(f->request.method));
 }
 
+static enum fetch_failure failure_of(enum exchange_reset_code code)
+{
+    if (code == EXCHANGE_DESCRIPTORS)
+        return FETCH_NO_DESCRIPTOR;
+    if (code == EXCHANGE_RESOLVE)
+        return FETCH_NOT_RESOLVED;
+    if (code == EXCHANGE_CONNECT || code == EXCHANGE_REFUSED)
+        return FETCH_REFUSED;
+    if (code == EXCHANGE_TIMEOUT || code == EXCHANGE_CONNECT_TIMEOUT)
+        return FETCH_TIMED_OUT;
+    return code == EXCHANGE_PEER_CLOSED || code == EXCHANGE_PEER_RESET ? FETCH_RESET : FETCH_FAILED;
+}
+
 static void on_reset(struct exchange *x, const struct exchange_reset *why)
 {
     struct fetch *f = x->user;
@@ -383,10 +396,8 @@ static void on_reset(struct exchange *x, const struct exchange_reset *why)
     const char *what = exchange_reset_text(why->code);
     if (why->code == EXCHANGE_OVERLOADED)
         fail_as(f, FETCH_POOL_FULL, what, why->detail != NULL ? why->detail : "limits.fetch_queue");
-    else if (why->code == EXCHANGE_DESCRIPTORS)
-        fail_as(f, FETCH_NO_DESCRIPTOR, what, why->detail);
     else
-        fail(f, what, why->detail);
+        fail_as(f, failure_of(why->code), what, why->detail);
 }
 
 /* Requests more of a streamed body. May free f. */
@@ -417,7 +428,8 @@ static void on_writable(struct exchange *x)
 
 static void on_timer(struct timeout *t)
 {
-    fail(container_of(t, struct fetch, timer), "timed out waiting for the response", NULL);
+    fail_as(container_of(t, struct fetch, timer), FETCH_TIMED_OUT,
+            "timed out waiting for the response", NULL);
 }
 
 /* Decodes buffered bytes, up to the owner's credit. Returns false if the fetch was freed. */

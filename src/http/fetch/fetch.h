@@ -80,6 +80,10 @@ enum fetch_failure {
     FETCH_FAILED,
     FETCH_POOL_FULL, /* the queue was full, or no connection became free in time */
     FETCH_NO_DESCRIPTOR,
+    FETCH_NOT_RESOLVED,
+    FETCH_REFUSED,
+    FETCH_TIMED_OUT,
+    FETCH_RESET, /* or closed */
 };
 
 /* Events come from the loop, never from within a call by the owner, except that fetch_read() inside

@@ -265,10 +265,24 @@ static void note_shortage(const struct script_run *r, enum fetch_failure why, co
     const struct script_host *host = &r->vm->host;
     if (why == FETCH_POOL_FULL && host->fetch_shed != NULL)
         host->fetch_shed(host->user, r->program->site.ns, text);
-    if (why != FETCH_FAILED && r->x != NULL) {
+    if ((why == FETCH_POOL_FULL || why == FETCH_NO_DESCRIPTOR) && r->x != NULL) {
         r->x->shortage =
             why == FETCH_POOL_FULL ? SCRIPT_SHORTAGE_FETCH_POOL : SCRIPT_SHORTAGE_DESCRIPTORS;
     }
+}
+
+/* Returns the text, or [text, Node's code for it]. */
+static JSValueRef failure_value(JSContextRef ctx, enum fetch_failure why, const char *text)
+{
+    static const char *const codes[] = {[FETCH_NOT_RESOLVED] = "ENOTFOUND",
+                                        [FETCH_REFUSED] = "ECONNREFUSED",
+                                        [FETCH_TIMED_OUT] = "ETIMEDOUT",
+                                        [FETCH_RESET] = "ECONNRESET"};
+    const JSValueRef message = jsvalue_text(ctx, str_of(text));
+    if ((size_t)why >= ARRAY_LEN(codes) || codes[why] == NULL)
+        return message;
+    const JSValueRef both[] = {message, jsvalue_text(ctx, str_of(codes[why]))};
+    return JSObjectMakeArray(ctx, ARRAY_LEN(both), both, NULL);
 }
 
 static void on_failed(void *user, enum fetch_failure why, const char *text)
@@ -278,7 +292,7 @@ static void on_failed(void *user, enum fetch_failure why, const char *text)
     trace_end(h, 0, text);
     note_shortage(h->run, why, text);
     if (s == NULL) {
-        settle(h, SCRIPT_RUN_REJECT, jsvalue_text(script_run_context(h->run), str_of(text)));
+        settle(h, SCRIPT_RUN_REJECT, failure_value(script_run_context(h->run), why, text));
         return;
     }
     destroy(h);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import http from 'node:http';
 import test, { after, before } from 'node:test';
-import { Gateway, until } from '../lib/gateway.mjs';
+import { freePort, Gateway, until } from '../lib/gateway.mjs';
 import { callCase, caseModule } from '../lib/tcp_servers.mjs';
 
 const TOP_LEVEL = `import http from "node:http";
@@ -17,12 +17,14 @@ const CASES = {
         for (let i = 0; i < 4; i++) get(url).then((response) => response.resume(), () => undefined);
         setTimeout(() => done(true));
     }))`,
+    code: '(url) => get(url).catch((error) => error.code)',
     unread: 'async (url) => (await get(url)).statusCode',
 };
 
 let gateway, origin;
 const held = []; // the responses to /hold that the test has not ended
 const server = http.createServer((request, response) => {
+    if (request.url === '/drop') return request.socket.destroy();
     if (request.url === '/hold-body') response.write('first');
     if (request.url.startsWith('/hold')) held.push(() => response.end(request.url));
     else if (request.url === '/endless') response.write('more');
@@ -67,4 +69,10 @@ test("the waiting requests of a background timer outlive the timer's request", a
 test('a request that ends without reading its response frees its place', async () => {
     for (let i = 0; i < 5; i++) assert.equal(await call('unread', '/endless'), 200);
     assert.equal((await call('get', '/last'))[0], '/last');
+});
+
+test("an error's code comes from its cause, whatever the host is called", async () => {
+    const codeOf = (url) => callCase(gateway, '/', 'code', url);
+    assert.equal(await codeOf(`http://127.0.0.1:${await freePort()}/`), 'ECONNREFUSED');
+    assert.equal(await codeOf(`http://refused.localhost:${server.address().port}/drop`), 'ECONNRESET');
 });
