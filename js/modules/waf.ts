@@ -120,7 +120,7 @@ function readBody(ctx: Context<Options>): ArrayBuffer | undefined {
     try {
         return ctx.request().readBody();
     } catch (error) {
-        if (String(error).includes("body is not available")) return undefined;
+        if ((error as { bodyStreams?: true }).bodyStreams) return undefined;
         throw error;
     }
 }

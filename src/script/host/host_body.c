@@ -60,12 +60,24 @@ static bool is_hidden_read(const struct script_run *r, bool is_request)
                       : !r->program->reads_response;
 }
 
+/* For dgate:waf, which does without such a body. It is no "code", which logs and handlers show. */
+static JSValueRef mark_as_streamed(JSContextRef ctx, JSValueRef error)
+{
+    JSStringRef name = JSStringCreateWithUTF8CString("bodyStreams");
+    JSObjectSetProperty(ctx, JSValueToObject(ctx, error, NULL), name, JSValueMakeBoolean(ctx, true),
+                        kJSPropertyAttributeDontEnum, NULL);
+    JSStringRelease(name);
+    return JSValueMakeUndefined(ctx);
+}
+
 JSValueRef host_body_throw_unbuffered(JSContextRef ctx, struct script_run *r, bool is_request,
                                       JSValueRef *exception)
 {
     const char *side = is_request ? "request" : "response";
-    if (!is_hidden_read(r, is_request))
-        return jsvalue_throw(ctx, exception, "the %s body is not available here", side);
+    if (!is_hidden_read(r, is_request)) {
+        (void)jsvalue_throw(ctx, exception, "the %s body is not available here", side);
+        return mark_as_streamed(ctx, *exception);
+    }
     char *text = mem_printf("the %s body is not buffered: call readBody() or readJson() by name, "
                             "or declare \"x-buffers\": \"%s\" if the module has an optionsSchema",
                             side, side);
