@@ -140,7 +140,7 @@ function TestRequestForm({ namespace, modules, api, background, routes }: { name
                     <label>Body<textarea rows={3} spellcheck={false} value={request.body} onInput={set('body')} /></label>
                 </details>
             </form>
-            <p class="about">Runs the code in the editor, saved or not, in a separate process{upstream ? `; requests are proxied to ${upstream}` : '; an echo stands for the upstream'}.{route && ' It has its own limits and cache, which start empty.'}</p>
+            <p class="about">Runs the code in the editor, saved or not, in a separate process{upstream ? `; requests are proxied to ${upstream}` : '; an echo stands for the upstream'}. Its limits, cache and storage start empty, and its writes are discarded.</p>
             {error !== undefined && <ErrorBox error={error} />}
             {result && <TestResponse result={result} />}
         </section>

@@ -44,22 +44,66 @@ static json_t *or_null(json_t *found)
     return found != NULL ? json_incref(found) : json_null();
 }
 
-/* Returns the named collection, or NULL with e filled. */
-static json_t *require_collection(const struct memory_state *s, const char *name, struct err *e)
+static bool is_own(const json_t *collection)
 {
-    json_t *found = json_object_get(s->collections, name);
-    if (name[0] == '\0')
-        (void)err_set(e, ERR_INVALID, "collection is required");
-    else if (found == NULL)
-        (void)err_set(e, ERR_NOT_FOUND, "collection default/%s: not found", name);
-    return found;
+    return strcmp(json_get_text(collection, "namespace"), server_mode_namespace()) == 0;
 }
 
-/* Returns the documents of the collection that args names, or NULL with e filled. */
-static json_t *documents_of(const struct memory_state *s, const json_t *args, struct err *e)
+static json_t *query_for(const json_t *collection)
 {
-    const char *name = json_get_text(args, "collection");
-    return require_collection(s, name, e) != NULL ? json_object_get(s->documents, name) : NULL;
+    return json_pack("{s:s, s:s}", "namespace", json_get_text(collection, "namespace"),
+                     "collection", json_get_text(collection, "name"));
+}
+
+/* Returns the named collection as a new reference, or NULL with e filled. ns may be "". */
+static json_t *require_collection(const struct memory_state *s, const char *ns, const char *name,
+                                  struct err *e)
+{
+    const bool has_server = server_mode_has_documents();
+    const bool is_other = has_server && ns[0] != '\0' && strcmp(ns, server_mode_namespace()) != 0;
+    json_t *found = is_other ? NULL : json_object_get(s->collections, name);
+    if (name[0] == '\0') {
+        (void)err_set(e, ERR_INVALID, "collection is required");
+        return NULL;
+    }
+    if (found == NULL && has_server) {
+        return server_mode_read_documents(
+            json_pack("{s:s, s:s}", "namespace", ns, "collection", name), e);
+    }
+    if (json_is_object(found))
+        return json_incref(found);
+    (void)err_set(e, ERR_NOT_FOUND, "collection %s/%s: not found", server_mode_namespace(), name);
+    return NULL;
+}
+
+/* The same for a write, which reaches no other namespace. */
+static json_t *require_own(const struct memory_state *s, const char *name, struct err *e)
+{
+    json_auto_t *found = require_collection(s, "", name, e);
+    if (found == NULL || (is_own(found) && strcmp(json_get_text(found, "name"), name) == 0))
+        return json_incref(found);
+    (void)err_set(e, ERR_NOT_FOUND, "collection %s/%s: not found", server_mode_namespace(), name);
+    return NULL;
+}
+
+/* Returns the documents that this process has written or deleted, or NULL. */
+static json_t *changes_of(const struct memory_state *s, const json_t *collection)
+{
+    return is_own(collection) ? json_object_get(s->documents, json_get_text(collection, "name"))
+                              : NULL;
+}
+
+/* Takes ownership of query. Returns none if no server has the collection, and NULL on failure. */
+static json_t *read_stored(json_t *query, json_t *none, struct err *e)
+{
+    struct err cause = {.code = ERR_NOT_FOUND};
+    json_t *found =
+        server_mode_has_documents() ? server_mode_read_documents(json_incref(query), &cause) : NULL;
+    json_decref(query);
+    if (found != NULL || cause.code == ERR_NOT_FOUND)
+        return found != NULL ? found : json_incref(none);
+    (void)err_set(e, cause.code, "%s", cause.msg);
+    return NULL;
 }
 
 static int compare_keys(const void *a, const void *b)
@@ -68,47 +112,83 @@ static int compare_keys(const void *a, const void *b)
 }
 
 /* Lists documents sorted by ID, as a server does. */
-static json_t *list_documents(json_t *documents, const json_t *args, struct err *e)
+static json_t *list_documents(const struct memory_state *s, const json_t *collection,
+                              uint64_t offset, uint64_t limit, struct err *e)
 {
-    uint64_t limit = 0;
-    uint64_t offset = 0;
-    if (!pagination_limit(args, &limit, e) || !pagination_offset(args, &offset, e))
+    json_t *changes = changes_of(s, collection);
+    const uint64_t skipped = json_object_size(changes) == 0 ? offset : 0; /* by the server */
+    const uint64_t needed = offset - skipped + limit + json_object_size(changes);
+    json_t *query = query_for(collection);
+    json_put_int(query, "offset", (json_int_t)skipped);
+    json_put_int(query, "limit", (json_int_t)needed);
+    json_auto_t *none = json_array();
+    json_auto_t *stored = read_stored(query, none, e);
+    if (stored == NULL)
         return NULL;
+    json_auto_t *documents = json_object();
+    json_each (document, stored)
+        json_put_shared(documents, json_get_text(document, "id"), document);
+    json_each_member (id, document, changes)
+        json_put_shared(documents, id, document);
     const char **keys = mem_calloc(json_object_size(documents) + 1, sizeof(*keys));
     size_t n = 0;
-    json_each_member (key, document, documents)
-        keys[n++] = key;
+    json_each_member (key, document, documents) {
+        if (!json_is_null(document))
+            keys[n++] = key;
+    }
     qsort(keys, n, sizeof(*keys), compare_keys);
     json_t *list = json_array();
-    for (size_t i = (size_t)offset; i < n && json_array_size(list) < (size_t)limit; i++)
+    for (size_t i = (size_t)(offset - skipped); i < n && json_array_size(list) < (size_t)limit; i++)
         json_push_shared(list, json_object_get(documents, keys[i]));
     free(keys);
     return list;
 }
 
-static json_t *get_document(const struct memory_state *s, const json_t *args, struct err *e)
+/* Returns the document or JSON null as a new reference, or NULL with e filled. */
+static json_t *get_document(const struct memory_state *s, const json_t *collection, const char *id,
+                            struct err *e)
 {
-    const json_t *documents = documents_of(s, args, e);
-    if (documents == NULL)
+    json_t *changed = json_object_get(changes_of(s, collection), id);
+    if (id[0] == '\0') {
+        (void)err_set(e, ERR_INVALID, "id is required");
         return NULL;
-    if (json_get_text(args, "id")[0] != '\0')
-        return or_null(json_object_get(documents, json_get_text(args, "id")));
-    (void)err_set(e, ERR_INVALID, "id is required");
-    return NULL;
+    }
+    if (changed != NULL)
+        return json_incref(changed);
+    json_t *query = query_for(collection);
+    json_put_string(query, "id", id);
+    return read_stored(query, json_null(), e);
+}
+
+static json_t *read_documents(const struct memory_state *s, enum script_state_op op,
+                              const json_t *args, struct err *e)
+{
+    uint64_t limit = 0;
+    uint64_t offset = 0;
+    json_auto_t *collection = require_collection(s, json_get_text(args, "namespace"),
+                                                 json_get_text(args, "collection"), e);
+    if (collection == NULL)
+        return NULL;
+    if (op == SCRIPT_GET_DOCUMENT)
+        return get_document(s, collection, json_get_text(args, "id"), e);
+    return pagination_limit(args, &limit, e) && pagination_offset(args, &offset, e)
+               ? list_documents(s, collection, offset, limit, e)
+               : NULL;
 }
 
 /* Decodes a resource as the admin API does. */
 static struct model_resource *decode(enum model_kind kind, const json_t *args, struct err *e)
 {
     struct model_problems problems = {0};
-    struct model_resource *r = model_decode(kind, args, MODEL_FROM_API, "default", "", &problems);
+    const char *home = server_mode_namespace();
+    struct model_resource *r = model_decode(kind, args, MODEL_FROM_API, home, "", &problems);
     const char *ns = json_get_text(args, "namespace");
     if (r == NULL) {
         const struct model_problem *p = &problems.v[0];
         (void)err_set(e, ERR_INVALID, "%s%s%s", p->path, p->path[0] != '\0' ? ": " : "", p->text);
-    } else if (ns[0] != '\0' && strcmp(ns, "default") != 0) {
-        (void)err_set(e, ERR_FORBIDDEN,
-                      "a module of namespace default may not write to namespace %s", ns);
+    } else if (ns[0] != '\0' && strcmp(ns, home) != 0) {
+        (void)err_set(e, ERR_FORBIDDEN, "a module of namespace %s may not write to namespace %s",
+                      home, ns);
         model_destroy(r);
         r = NULL;
     }
@@ -126,8 +206,6 @@ static json_t *put_collection(struct memory_state *s, const json_t *args, struct
     json_t *stored = model_encode(r, MODEL_TO_API);
     const char *name = r->collection.name;
     json_put_shared(s->collections, name, stored);
-    if (json_object_get(s->documents, name) == NULL)
-        json_put(s->documents, name, json_object());
     model_destroy(r);
     return stored;
 }
@@ -162,9 +240,9 @@ static void set_times(const struct memory_state *s, struct model_document *d, co
     d->updated_at = mem_strdup(now);
 }
 
-static bool fits(const struct memory_state *s, const struct model_document *d, struct err *e)
+static bool fits(const struct memory_state *s, const json_t *collection,
+                 const struct model_document *d, struct err *e)
 {
-    const json_t *collection = json_object_get(s->collections, d->collection);
     if (json_dumpb(d->data, NULL, 0, JSON_COMPACT | JSON_ENCODE_ANY) <= s->document_max)
         return memory_schema_check_document(&s->schema, json_object_get(collection, "schema"), d,
                                             e);
@@ -179,64 +257,70 @@ static json_t *put_document(struct memory_state *s, const json_t *args, struct e
     if (r == NULL)
         return NULL;
     struct model_document *d = &r->document;
-    json_t *documents = json_object_get(s->documents, d->collection);
+    json_auto_t *collection = require_own(s, d->collection, e);
     json_t *stored = NULL;
-    if (documents == NULL) {
+    if (collection == NULL) {
         (void)err_set(e, ERR_INVALID, "collection: collection not found: %s", d->collection);
-    } else if (fits(s, d, e)) {
-        set_times(s, d, json_object_get(documents, d->id));
+    } else if (fits(s, collection, d, e)) {
+        struct err withheld = {0};
+        json_auto_t *before = get_document(s, collection, d->id, &withheld);
+        set_times(s, d, before);
         stored = model_encode(r, MODEL_TO_API);
-        json_put_shared(documents, d->id, stored);
+        json_put_shared(json_ensure_object(s->documents, d->collection), d->id, stored);
     }
     model_destroy(r);
     return stored;
 }
 
-static bool may_delete_collection(const struct memory_state *s, const char *name, struct err *e)
+/* A null hides the server's entry. */
+static json_t *remove_entry(json_t *entries, const char *name)
 {
-    const size_t left = json_object_size(json_object_get(s->documents, name));
-    if (name[0] == '\0')
-        return err_set(e, ERR_INVALID, "name is required") == ERR_OK;
-    if (json_object_get(s->collections, name) == NULL)
-        return err_set(e, ERR_NOT_FOUND, "collection default/%s: not found", name) == ERR_OK;
-    if (left == 0)
-        return true;
-    (void)err_set(e, ERR_CONFLICT, "collection default/%s: still has %zu documents", name, left);
-    return false;
+    if (server_mode_has_documents())
+        json_put(entries, name, json_null());
+    else
+        (void)json_object_del(entries, name);
+    return json_null();
 }
 
 static json_t *delete_collection(struct memory_state *s, const json_t *args, struct err *e)
 {
     const char *name = json_get_text(args, "name");
-    if (!may_delete_collection(s, name, e))
+    if (name[0] == '\0') {
+        (void)err_set(e, ERR_INVALID, "name is required");
         return NULL;
-    (void)json_object_del(s->collections, name);
-    (void)json_object_del(s->documents, name);
-    return json_null();
+    }
+    json_auto_t *collection = require_own(s, name, e);
+    json_auto_t *left = collection != NULL ? list_documents(s, collection, 0, UINT32_MAX, e) : NULL;
+    if (left == NULL)
+        return NULL;
+    if (json_array_size(left) == 0)
+        return remove_entry(s->collections, name);
+    (void)err_set(e, ERR_CONFLICT, "collection %s/%s: still has %zu documents",
+                  server_mode_namespace(), name, json_array_size(left));
+    return NULL;
 }
 
 static json_t *delete_document(struct memory_state *s, const json_t *args, struct err *e)
 {
     const char *id = json_get_text(args, "id");
-    json_t *documents = documents_of(s, args, e);
-    if (documents == NULL)
-        return NULL;
-    if (id[0] == '\0') {
-        (void)err_set(e, ERR_INVALID, "id is required");
-        return NULL;
-    }
-    if (json_object_del(documents, id) == 0)
-        return json_null();
-    (void)err_set(e, ERR_NOT_FOUND, "document default/%s/%s: not found",
-                  json_get_text(args, "collection"), id);
+    const char *name = json_get_text(args, "collection");
+    json_auto_t *collection = require_own(s, name, e);
+    json_auto_t *found = collection != NULL ? get_document(s, collection, id, e) : NULL;
+    if (json_is_object(found))
+        return remove_entry(json_ensure_object(s->documents, name), id);
+    if (found != NULL)
+        (void)err_set(e, ERR_NOT_FOUND, "document %s/%s/%s: not found", server_mode_namespace(),
+                      name, id);
     return NULL;
 }
 
 static json_t *run(struct memory_state *s, enum script_state_op op, const json_t *args,
                    struct err *e)
 {
-    if (memory_storage_handles(op))
+    if (memory_storage_handles(op)) {
+        server_mode_note_empty_storage();
         return memory_storage_run(&s->storage, op, args, (uint64_t)now_ms(s), e);
+    }
     switch ((int)op) {
     case SCRIPT_GET_SECRET:
         server_mode_note_withheld(json_get_text(args, "name"));
@@ -245,13 +329,11 @@ static json_t *run(struct memory_state *s, enum script_state_op op, const json_t
         server_mode_note_withheld(NULL);
         return json_incref(s->secrets);
     case SCRIPT_GET_COLLECTION:
-        return json_incref(require_collection(s, json_get_text(args, "name"), e));
+        return require_collection(s, json_get_text(args, "namespace"), json_get_text(args, "name"),
+                                  e);
     case SCRIPT_GET_DOCUMENT:
-        return get_document(s, args, e);
-    case SCRIPT_GET_DOCUMENTS: {
-        json_t *documents = documents_of(s, args, e);
-        return documents != NULL ? list_documents(documents, args, e) : NULL;
-    }
+    case SCRIPT_GET_DOCUMENTS:
+        return read_documents(s, op, args, e);
     case SCRIPT_PUT_COLLECTION:
         return put_collection(s, args, e);
     case SCRIPT_PUT_DOCUMENT:

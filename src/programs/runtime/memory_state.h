@@ -1,6 +1,6 @@
 /* In-memory state: collections, documents, secrets and key-value storage for modules that run
  * without a server. Data is decoded and validated as in the admin API, and lost on exit. The only
- * namespace is "default". */
+ * namespace is server_mode_namespace(). For module-run, it holds the changes to the server's collections and documents, with null for a deleted one. */
 #ifndef PROGRAMS_RUNTIME_MEMORY_STATE_H
 #define PROGRAMS_RUNTIME_MEMORY_STATE_H
 

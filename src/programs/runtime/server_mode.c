@@ -8,10 +8,11 @@
 
 #include "config/model/model.h"
 #include "core/base/mem.h"
+#include "core/codec/json/json_access.h"
 #include "process/sandbox/sandbox.h"
 #include "programs/runtime/compiler_client.h"
 
-enum { KEY_MAX = 4096, RESPONSE_SIZE = 256 * 1024 };
+enum { KEY_MAX = 4096, PART_SIZE = 64 * 1024, RESULT_MAX = 16 * 1024 * 1024 };
 
 bool server_mode_is_on(void)
 {
@@ -34,18 +35,40 @@ enum err_code server_mode_enter(const struct config *c, struct err *e)
     return sandbox_enter(c, &profile, e);
 }
 
-static enum err_code query(struct str key, struct buf *out)
+const char *server_mode_namespace(void)
 {
-    if (send(STDIN_FILENO, key.p, key.len, MSG_NOSIGNAL) < 0)
-        return ERR_UNAVAILABLE;
-    char *response = mem_alloc(RESPONSE_SIZE);
+    const char *ns = server_mode_is_on() ? getenv("DGATE_SANDBOX_NAMESPACE") : NULL;
+    return ns != NULL ? ns : "default";
+}
+
+bool server_mode_has_documents(void)
+{
+    return server_mode_is_on() && getenv("DGATE_SANDBOX_NAMESPACE") != NULL;
+}
+
+/* Returns the size of the response, or less than 1. */
+static ssize_t call(struct str request, char response[PART_SIZE + 1])
+{
     ssize_t n = 0;
+    if (send(STDIN_FILENO, request.p, request.len, MSG_NOSIGNAL) < 0)
+        return -1;
     do {
-        n = recv(STDIN_FILENO, response, RESPONSE_SIZE, 0);
+        n = recv(STDIN_FILENO, response, PART_SIZE + 1, 0);
     } while (n < 0 && errno == EINTR);
-    enum err_code code = n > 0 ? (enum err_code)response[0] : ERR_UNAVAILABLE;
-    if (code == ERR_OK && !buf_add(out, (struct str){response + 1, (size_t)n - 1}))
-        code = ERR_NOT_FOUND;
+    return n;
+}
+
+/* Appends the result, or the text of the error. */
+static enum err_code ask(struct str request, struct buf *out)
+{
+    char *response = mem_alloc(PART_SIZE + 1);
+    enum err_code code = ERR_OK;
+    for (ssize_t n = PART_SIZE + 1; code == ERR_OK && n == PART_SIZE + 1; request = STR("m")) {
+        n = call(request, response);
+        code = n > 0 ? (enum err_code)response[0] : ERR_UNAVAILABLE;
+        if (n > 0 && !buf_add(out, (struct str){response + 1, (size_t)n - 1}))
+            code = ERR_NOT_FOUND;
+    }
     free(response);
     return code;
 }
@@ -55,9 +78,38 @@ enum err_code server_mode_read_resource(void *user, const struct model_ref *ref,
     struct buf key;
     (void)user;
     buf_init(&key, KEY_MAX);
-    const enum err_code code = model_key(&key, ref) ? query(buf_str(&key), out) : ERR_NOT_FOUND;
+    const enum err_code code =
+        buf_add(&key, STR("r")) && model_key(&key, ref) ? ask(buf_str(&key), out) : ERR_NOT_FOUND;
     buf_finish(&key);
     return code;
+}
+
+json_t *server_mode_read_documents(json_t *query, struct err *e)
+{
+    struct buf request;
+    struct buf out;
+    buf_init(&request, KEY_MAX);
+    buf_init(&out, RESULT_MAX);
+    const bool fits = buf_add(&request, STR("d")) && json_text_write(&request, query);
+    const enum err_code code = fits ? ask(buf_str(&request), &out) : ERR_INVALID;
+    json_t *result = code == ERR_OK ? json_text_parse(buf_str(&out), e) : NULL;
+    const struct str text = out.len > 0 ? buf_str(&out) : STR("the store cannot be read");
+    if (!fits)
+        (void)err_set(e, code, "the collection name or the id is too long");
+    else if (code != ERR_OK)
+        (void)err_set(e, code, "%.*s", STR_ARG(text));
+    buf_finish(&out);
+    buf_finish(&request);
+    json_decref(query);
+    return result;
+}
+
+void server_mode_note_empty_storage(void)
+{
+    static bool is_noted;
+    if (!is_noted && server_mode_has_documents())
+        (void)fputs("note: storage is the test request's own, and starts empty\n", stderr);
+    is_noted = true;
 }
 
 void server_mode_note_withheld(const char *secret)

@@ -405,6 +405,12 @@ test("Send shows what a client gets, and leaves the client's limits and cache al
         ...Object.fromEntries(['all', 'skipped', 'log'].map((name) => [name, stamp(name)])),
         gate: 'export const requestModifier = (ctx) => ctx.request().headers.has("X-Deny") ? new Response("no", { status: 403 }) : true;',
         reply: reply('stored'),
+        reads: `import { getDocument, getDocuments } from "dgate/state";
+            export const requestModifier = async (ctx) => ctx.request().headers.set("X-Seen", JSON.stringify([
+                (await getDocument("1", "pub")).data, (await getDocument("large", "pub")).data.length, await getDocument("none", "pub"),
+                (await getDocuments({ collection: "pub", offset: 1, limit: 1 })).map((d) => d.id), (await getDocument("1", "lent/pub")).data,
+                await getDocuments({ collection: "lent/own" }).catch((e) => e.message), await getDocuments({ collection: "none" }).catch((e) => e.message),
+            ]));`,
     };
     const SECRET = 'k'.repeat(32);
     await api('PUT', 'namespace/run', { rateLimits: { plan: { windows: ['7/1h'] } } });
@@ -412,6 +418,9 @@ test("Send shows what a client gets, and leaves the client's limits and cache al
     await api('PUT', 'collection/run/callers', { visibility: 'private' });
     await api('PUT', 'secret/run/hmac', { data: SECRET });
     await api('PUT', 'document/run/callers/jwt:app', { data: { caller: 'app', algorithm: 'HS256', secret: 'hmac' } });
+    await api('PUT', 'namespace/lent', {});
+    for (const [name, visibility] of [['run/pub', 'public'], ['lent/pub', 'public'], ['lent/own', 'private']]) await api('PUT', `collection/${name}`, { visibility });
+    for (const [name, data] of [['run/pub/1', 'one'], ['run/pub/2', 'two'], ['run/pub/large', 'x'.repeat(300_000)], ['lent/pub/1', 'lent']]) await api('PUT', `document/${name}`, { data });
     for (const [name, payloadRaw] of Object.entries(modules)) await api('PUT', `module/run/${name}`, { payloadRaw });
     await api('PATCH', 'namespace/run', { modules: [{ name: 'all', options: { n: 1 } }, 'skipped'], policies: { cors: { origins: ['https://app.example'] } } });
     const issue = async (fields) => (await api('POST', 'credential', { namespace: 'run', collection: 'callers', ...fields })).data;
@@ -429,6 +438,7 @@ test("Send shows what a client gets, and leaves the client's limits and cache al
         issuer: { policies: { auth: { jwt: { issuer: provider.url, audience: 'a' } } } },
         forward: { policies: { auth: { forward: { url: authUrl } } } },
         cached: { service: 'up', policies: { cache: { ttl: '1h' } } },
+        documents: { modules: ['reads', 'reply'] },
         secret: { policies: { headers: { request: { secrets: [{ name: 'X-Key', secret: 'hmac' }] } } } },
     };
     const cases = [
@@ -441,6 +451,7 @@ test("Send shows what a client gets, and leaves the client's limits and cache al
         ['hmac', bearer, 200, 'bob'],
         ['issuer', { Authorization: `Bearer ${signToken({ iss: provider.url, aud: 'a', sub: 'eve', exp: 2 ** 32 })}` }, 200, 'eve'],
         ['forward', { Cookie: 'out' }, 401],
+        ['documents', {}, 200, '["one",300000,null,["2"],"lent","collection lent/own is not public'],
         ['cached', { Cookie: 'in', 'X-Next': '1' }, 200],
     ];
     await api('PUT', 'service/run/up', { urls: [authUrl] });
@@ -478,6 +489,23 @@ test("Send shows what a client gets, and leaves the client's limits and cache al
     await page.locator('a.button:text-is("Cancel")').dispatchEvent('click');
     const foreign = await call('POST', 'module-run?namespace=run', { route: 'split', modules: [{ name: 'reply', payloadRaw: reply('') }], request: { path: '/' } });
     assert.match(foreign.text, /expected the name of a route in namespace run/);
+
+    await api('PUT', 'user/runner', { password: PASSWORD, roles: { run: 'editor' } });
+    const run = (body) => gateway.admin('POST', '/api/v1/module-run?namespace=run', body, { headers: { Authorization: `Basic ${btoa(`runner:${PASSWORD}`)}` } });
+    const payloadRaw = `import * as state from "dgate/state"; import * as storage from "dgate/storage";
+        export const requestHandler = async () => {
+            await state.addDocument({ id: "2", collection: "pub", data: "new" });
+            await state.addDocument({ id: "0", collection: "pub", data: "added" });
+            await state.deleteDocument("1", "pub");
+            const page = (await state.getDocuments({ collection: "pub", limit: 2 })).map((d) => d.data);
+            const errors = await Promise.all([state.deleteCollection("pub"), state.getDocument("1", "lent/pub"), state.getDocuments({ collection: "callers" })].map((p) => p.catch((e) => e.message)));
+            return Response.json([page, await state.getDocument("1", "pub"), storage.get("k"), ...errors]);
+        };`;
+    const before = await api('GET', 'document?namespace=run&collection=pub');
+    const written = (await run({ modules: [{ name: 'writes', payloadRaw }], request: { path: '/' } })).json.data;
+    assert.match(written.body, /^\[\["added","new"\],null,null,"collection run\/pub: still has 3 documents",".*needs the role viewer.*","collection run\/callers is private/);
+    assert.deepEqual(written.log, ["note: storage is the test request's own, and starts empty"]);
+    assert.deepEqual(await api('GET', 'document?namespace=run&collection=pub'), before);
 }));
 
 test('drafts survive an expiry for the same account, and reach no other', { skip }, async () => {

@@ -273,9 +273,10 @@ static void on_timeout(struct timeout *t)
 static bool start(struct admin_workbench *w, const char *program, struct err *e)
 {
     int in = -1;
-    if (w->policies != NULL) {
+    const struct str ns = admin_request_ns(w->rq);
+    if (w->is_run) {
         w->lookup = admin_workbench_lookup_create(w->admin->options.loop, w->admin->options.store,
-                                                  admin_request_ns(w->rq), w->policies, &in, e);
+                                                  ns, w->policies, w->rq->roles, &in, e);
         if (w->lookup == NULL)
             return false;
     }
@@ -284,7 +285,9 @@ static bool start(struct admin_workbench *w, const char *program, struct err *e)
     const int fds[] = {in, out, log};
     char sandbox[2 * PATH_SIZE]; /* programs/runtime/server_mode.h */
     (void)snprintf(sandbox, sizeof(sandbox), "DGATE_SANDBOX_DIR=%s", w->folder);
-    const char *const env[] = {sandbox, NULL};
+    json_auto_t *home = json_sprintf("DGATE_SANDBOX_NAMESPACE=%.*s", STR_ARG(ns));
+    const char *const env[] = {sandbox, w->is_run && ns.len > 0 ? json_string_value(home) : NULL,
+                               NULL};
     vec_push(&w->args, NULL);
     const struct child_spec spec = {
         .program = program,
