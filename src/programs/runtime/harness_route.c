@@ -25,7 +25,6 @@
 
 static const char ROUTE_NAME[] = "route";
 static const char SERVICE_NAME[] = "service";
-static const char NAMESPACE[] = "default";
 
 struct exchanges {
     VEC_OF(struct exchange *);
@@ -91,7 +90,8 @@ static struct model_resource *decode_resource(const struct harness *s, enum mode
     if (json_object_get(all, "name") == NULL)
         json_put(all, "name", json_string(name));
     (void)json_object_update_new(all, more);
-    struct model_resource *r = model_decode(kind, all, MODEL_FROM_API, NAMESPACE, "", problems);
+    struct model_resource *r =
+        model_decode(kind, all, MODEL_FROM_API, server_mode_namespace(), "", problems);
     json_decref(all);
     if (r != NULL && !s->is_gateway)
         warn_of_ignored(r);
@@ -206,8 +206,8 @@ static bool fill_catalog(struct harness_route *r, const json_t *fields, const js
                          const struct source_list *modules, struct model_problems *problems)
 {
     struct model_resource *route = make_route(r->harness, fields, service, modules, problems);
-    struct model_resource *ns =
-        decode_resource(r->harness, MODEL_NAMESPACE, NULL, NAMESPACE, json_object(), problems);
+    struct model_resource *ns = decode_resource(r->harness, MODEL_NAMESPACE, NULL,
+                                                server_mode_namespace(), json_object(), problems);
     struct model_resource *s = service != NULL
                                    ? decode_resource(r->harness, MODEL_SERVICE, service,
                                                      SERVICE_NAME, json_object(), problems)
@@ -290,9 +290,10 @@ static struct proxy *find_proxy(void *user, const struct http_head *request)
 static struct catalog_route *find_route(void *user, struct str name)
 {
     const struct harness_route *r = user;
-    struct catalog_route *found = catalog_find_route(r->catalog, str_of(NAMESPACE), name);
+    struct catalog_route *found =
+        catalog_find_route(r->catalog, str_of(server_mode_namespace()), name);
     for (size_t i = 0; found == NULL && i < r->targets.n; i++)
-        found = catalog_find_route(r->targets.v[i]->catalog, str_of(NAMESPACE), name);
+        found = catalog_find_route(r->targets.v[i]->catalog, str_of(server_mode_namespace()), name);
     return found;
 }
 
@@ -313,8 +314,8 @@ bool harness_route_add_services(struct harness_route *r, const json_t *services,
 bool harness_route_set_namespace(struct harness_route *r, const json_t *fields,
                                  struct model_problems *problems)
 {
-    struct model_resource *ns =
-        decode_resource(r->harness, MODEL_NAMESPACE, fields, NAMESPACE, json_object(), problems);
+    struct model_resource *ns = decode_resource(r->harness, MODEL_NAMESPACE, fields,
+                                                server_mode_namespace(), json_object(), problems);
     if (ns == NULL)
         return false;
     catalog_put(r->catalog, ns);

@@ -2,6 +2,7 @@
 
 #include "core/codec/json/json_access.h"
 #include "programs/runtime/compiler_client.h"
+#include "programs/runtime/server_mode.h"
 
 static bool has_schema(const json_t *schema)
 {
@@ -80,7 +81,7 @@ bool memory_schema_check_options(const struct memory_schema *s, const json_t *sc
                                  const char *module, const json_t *options, struct err *e)
 {
     const struct model_ref ref = {
-        .kind = MODEL_MODULE, .ns = STR("default"), .name = str_of(module)};
+        .kind = MODEL_MODULE, .ns = str_of(server_mode_namespace()), .name = str_of(module)};
     return !has_schema(schema) ||
            (validate(s, &ref, schema, NULL, e) && validate(s, &ref, schema, options, e));
 }

@@ -14,6 +14,7 @@
 #include "core/base/mem.h"
 #include "core/codec/json/json_access.h"
 #include "programs/runtime/compiler_client.h"
+#include "programs/runtime/server_mode.h"
 #include "programs/runtime/source_bundle.h"
 
 enum { PATH_BYTES_MAX = 4096 };
@@ -403,7 +404,7 @@ struct model_resource *sources_module(const struct source *file)
     struct model_resource *r = mem_alloc(sizeof(*r));
     r->kind = MODEL_MODULE;
     r->module.name = mem_strdup(file->name);
-    r->module.ns = mem_strdup("default");
+    r->module.ns = mem_strdup(server_mode_namespace());
     r->module.payload = mem_strdup("");
     r->module.type = is_javascript(file->path) ? MODEL_MODULE_JAVASCRIPT : MODEL_MODULE_TYPESCRIPT;
     r->module.compiled = json_incref(file->compiled);

@@ -76,7 +76,7 @@ bool sources_load(struct sources *s, const struct source *file, struct source_li
 /* Returns the path relative to the working directory, for display. s owns it. */
 const char *sources_display_path(const struct sources *s, const struct source *file);
 
-/* Creates a module resource in namespace "default", for a catalog to own. */
+/* Creates a module resource in server_mode_namespace(), for a catalog to own. */
 struct model_resource *sources_module(const struct source *file);
 
 #endif

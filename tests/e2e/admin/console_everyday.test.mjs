@@ -393,7 +393,7 @@ test('Send shows the headers of middleware without a route, and follows the rout
     await see(/^Median–$/);
 });
 
-const checkCookie = (req, res) => res.writeHead(req.headers.cookie === 'in' ? 200 : 401).end();
+const checkCookie = ({ headers }, res) => res.writeHead(headers.cookie === 'in' ? 200 : 401).end(['namespace', 'route', 'service'].map((name) => headers[`x-dgate-${name}`]).join());
 
 test("Send shows what a client gets, and leaves the client's limits and cache alone", { skip }, (t) => withUpstream(checkCookie, async (authUrl) => {
     const stamp = (name) => `export const requestModifier = (ctx) => {
@@ -438,6 +438,8 @@ test("Send shows what a client gets, and leaves the client's limits and cache al
         issuer: { policies: { auth: { jwt: { issuer: provider.url, audience: 'a' } } } },
         forward: { policies: { auth: { forward: { url: authUrl } } } },
         cached: { service: 'up', policies: { cache: { ttl: '1h' } } },
+        named: { service: 'up' },
+        unnamed: { service: 'quiet' },
         documents: { modules: ['reads', 'reply'] },
         secret: { policies: { headers: { request: { secrets: [{ name: 'X-Key', secret: 'hmac' }] } } } },
     };
@@ -451,10 +453,13 @@ test("Send shows what a client gets, and leaves the client's limits and cache al
         ['hmac', bearer, 200, 'bob'],
         ['issuer', { Authorization: `Bearer ${signToken({ iss: provider.url, aud: 'a', sub: 'eve', exp: 2 ** 32 })}` }, 200, 'eve'],
         ['forward', { Cookie: 'out' }, 401],
+        ['named', { Cookie: 'in', 'X-Next': '1' }, 200, 'run,named,up'],
+        ['unnamed', { Cookie: 'in', 'X-Next': '1' }, 200, ',,'],
         ['documents', {}, 200, '["one",300000,null,["2"],"lent","collection lent/own is not public'],
         ['cached', { Cookie: 'in', 'X-Next': '1' }, 200],
     ];
     await api('PUT', 'service/run/up', { urls: [authUrl] });
+    await api('PUT', 'service/run/quiet', { urls: [authUrl], hideDGateHeaders: true });
     for (const [name, fields] of Object.entries(routes)) await api('PUT', `route/run/${name}`, { paths: [`/${name}`], modules: ['reply'], ...fields });
     await go('module/run/reply');
     await write(page, page.locator(CODE), reply('draft'));

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "config/model/operations/hidden_fields.h"
+#include "config/model/services/service_sharing.h"
 #include "control/admin/admin_lookup.h"
 #include "control/admin/admin_request.h"
 #include "control/admin/admin_response.h"
@@ -370,6 +371,23 @@ static const char *provide_module(void *user, const char *name)
     return file != NULL ? file : name;
 }
 
+/* Adds what the upstream learns of the route's service. */
+static void add_service(const struct stored_route *s, const struct model_route *route,
+                        json_t *fields)
+{
+    struct model_ref ref = {
+        .kind = MODEL_SERVICE, .ns = str_of(route->ns), .name = str_of(route->service)};
+    struct model_resource *r = admin_lookup_read(s->read, &ref);
+    if (r == NULL && service_sharing_split(str_of(route->service), &ref.ns, &ref.name))
+        r = admin_lookup_read(s->read, &ref);
+    if (r != NULL) {
+        json_put(fields, "service",
+                 json_pack("{s:s, s:b}", "name", r->service.name, "hideDGateHeaders",
+                           (int)r->service.hide_dgate_headers));
+    }
+    model_destroy(r);
+}
+
 static void write_route(struct stored_route *s, struct str name)
 {
     const struct str home = admin_request_ns(s->w->rq);
@@ -384,6 +402,7 @@ static void write_route(struct stored_route *s, struct str name)
         admin_lookup_read(s->read, &(struct model_ref){.kind = MODEL_NAMESPACE, .name = home});
     json_auto_t *fields =
         admin_workbench_route_describe(route, ns, provide_module, s, s->w->skipped);
+    add_service(s, &route->route, fields);
     s->w->policies = json_incref(json_object_get(json_object_get(fields, "route"), "policies"));
     struct buf text;
     buf_init(&text, s->w->admin->options.body_max);

@@ -65,7 +65,7 @@ static enum err_code look_up(struct admin_workbench_lookup *l, struct str key, s
     struct err e = {0};
     if (!model_key_parse(key, &ref) || !is_allowed(l, &ref))
         return ERR_NOT_FOUND;
-    ref.ns = str_of(l->ns); /* a run knows only "default" */
+    ref.ns = str_of(l->ns); /* whatever the run asks for */
     if (store_read_begin(l->store, &read, &e) != ERR_OK)
         return ERR_UNAVAILABLE;
     store_read_set_verifying(read);

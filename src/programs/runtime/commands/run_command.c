@@ -236,6 +236,8 @@ static void create_route(struct run *r, json_t *fields, const struct source_list
                         (may_forward(own) || (r->given != NULL && own->n == 0));
     const char *url = echoes ? "http://" HARNESS_ROUTE_MEMORY_HOST : r->upstream;
     json_auto_t *service = url != NULL ? json_pack("{s:[s]}", "urls", url) : NULL;
+    if (service != NULL && r->given != NULL)
+        (void)json_object_update_missing(service, json_object_get(r->given, "service"));
     if (url == NULL)
         (void)json_object_del(fields, "stripPath");
     r->route = harness_route_create(&r->harness, fields, service, own, !echoes, problems);
