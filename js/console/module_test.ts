@@ -6,7 +6,7 @@ import { importsOf } from './imports.js';
 import { hostsOf } from './sites.js';
 
 export interface Problem { file?: string; line?: number; column?: number; text: string }
-export interface RunResult { status?: number; headers?: [string, string][]; body?: string; bodyBase64?: string; skippedPolicies?: string[]; log: string[] }
+export interface RunResult { status?: number; headers?: [string, string][]; body?: string; bodyBase64?: string; skippedPolicies?: string[]; notRouted?: string; log: string[] }
 export interface Source { name: string; payloadRaw: string; moduleType: string }
 
 const withoutExtension = (name: string) => name.replace(/\.[jt]s$/, '');

@@ -440,6 +440,8 @@ test("Send shows what a client gets, and leaves the client's limits and cache al
         cached: { service: 'up', policies: { cache: { ttl: '1h' } } },
         named: { service: 'up' },
         unnamed: { service: 'quiet' },
+        wide: { paths: ['/wide', '/wide/**'], service: 'up' },
+        narrow: { paths: ['/wide/admin/**'], service: 'up', policies: auth({ key: {} }) },
         documents: { modules: ['reads', 'reply'] },
         secret: { policies: { headers: { request: { secrets: [{ name: 'X-Key', secret: 'hmac' }] } } } },
     };
@@ -477,7 +479,7 @@ test("Send shows what a client gets, and leaves the client's limits and cache al
         const { data, shown } = await send(route, headers);
         const real = await gateway.proxy(`/${route}`, { headers });
         const withoutId = (body) => body.replace(/[\da-f]{32}/, '');
-        assert.deepEqual([real.status, data.status, withoutId(data.body), data.skippedPolicies, data.log], [status, status, withoutId(real.text.replace('stored', 'draft')), undefined, []], route);
+        assert.deepEqual([real.status, data.status, withoutId(data.body), data.skippedPolicies, data.notRouted, data.log], [status, status, withoutId(real.text.replace('stored', 'draft')), undefined, undefined, []], route);
         assert.ok(shown.startsWith(status) && shown.includes(text) && !real.text.includes('draft'), shown);
         for (const name of ['X-Policy', 'Access-Control-Allow-Origin', 'WWW-Authenticate', 'X-RateLimit-Limit', 'Cache-Status']) {
             const value = real.headers[name.toLowerCase()] ?? null;
@@ -488,6 +490,17 @@ test("Send shows what a client gets, and leaves the client's limits and cache al
         if (route === 'cached') assert.match(real.headers['cache-status'], /fwd=.*miss/);
     }
 
+    for (const [path, host, status, pattern] of [
+        ['/wide/admin/x', 'run.localhost', 401, /would go to route run\/narrow\. Route wide: /],
+        ['/wide//admin/x', 'run.localhost', 400, /would be rejected with ambiguous_path\. Route wide: .*narrow/],
+        ['/wide/x', 'b.localhost', 404, /would be rejected with no_route/],
+    ]) {
+        await page.locator('[aria-label="Request path"]').fill(path);
+        assert.match((await send('wide', { Host: host })).shown, pattern);
+        assert.equal((await gateway.proxy(path, { headers: { Host: host } })).status, status, path);
+    }
+    await page.locator('[aria-label="Request path"]').fill('');
+
     const { shown } = await send('secret', { 'X-Next': '1' });
     assert.match(shown, /cannot run these policies of the route: Headers.*"url": "\/secret"/s);
     assert.ok(!shown.includes(SECRET));
@@ -497,6 +510,17 @@ test("Send shows what a client gets, and leaves the client's limits and cache al
 
     await api('PUT', 'user/runner', { password: PASSWORD, roles: { run: 'editor' } });
     const run = (body) => gateway.admin('POST', '/api/v1/module-run?namespace=run', body, { headers: { Authorization: `Basic ${btoa(`runner:${PASSWORD}`)}` } });
+    const draft = [{ name: 'reply', payloadRaw: reply('draft') }];
+    await api('PUT', 'listener/run', { port: SPARE_PORT, protocol: 'http', namespaces: ['run'] });
+    for (const [name, paths] of [['port', ['/wide/**']], ['inner', ['/wide/in']]]) await api('PUT', `route/run/${name}`, { paths, listeners: ['run'], modules: ['reply'] });
+    for (const [route, path, headers, pattern] of [
+        ['wide', '/wide/x', {}, /^undefined$/],
+        ['wide', '/wide/admin/x', {}, /route run\/narrow/],
+        ['wide', '/wide/x', { host: 'a.localhost' }, /a namespace in which you are not a viewer/],
+        ['port', '/wide/admin/x', {}, /^undefined$/],
+        ['port', '/wide/in', {}, /route run\/inner/],
+    ]) assert.match(String((await run({ route, modules: draft, request: { path, headers } })).json.data.notRouted), pattern, `${route} ${path}`);
+    for (const address of ['route/run/port', 'route/run/inner', 'listener/run']) await api('DELETE', address);
     const payloadRaw = `import * as state from "dgate/state"; import * as storage from "dgate/storage";
         export const requestHandler = async () => {
             await state.addDocument({ id: "2", collection: "pub", data: "new" });

@@ -2,6 +2,7 @@
  * namespace or listener. It then selects with the code that the workers use. */
 #include "control/admin/ops/admin_explain.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "config/model/model_listener.h"
@@ -28,7 +29,7 @@
 #include "state/change/stored_resource.h"
 #include "state/store/store.h"
 
-enum { LISTED_MAX = 100, ALLOW_SIZE = 512, TIMEOUT_S = 10 };
+enum { LISTED_MAX = 100, ALLOW_SIZE = 512, HOST_SIZE = 260, TIMEOUT_S = 10 };
 
 struct job {
     struct admin_job admin;
@@ -36,6 +37,9 @@ struct job {
     json_t *body;
     struct explain_input input;
     json_t *result;
+    json_t *run; /* these three are for admin_explain_test() */
+    admin_explain_test_fn on_tested;
+    char host[HOST_SIZE];
     bool has_timed_out;
     struct catalog *catalog;
     const char *listener; /* of the URL's port and host; NULL: none */
@@ -361,24 +365,9 @@ static json_t *explain_listener(struct job *j)
 }
 
 /* Returns NULL if the caller may not read the namespace. */
-static json_t *explain_host(struct job *j)
+static json_t *explain_namespace(struct job *j, struct catalog_namespace *ns)
 {
     const struct http_head *head = &j->input.head;
-    load(j, MODEL_NAMESPACE, STR(""), put_any);
-    load(j, MODEL_DOMAIN, STR(""), put_any);
-    load(j, MODEL_ROUTE, STR("default"), put_first); /* the fallback depends on having one */
-    load(j, MODEL_LISTENER, STR(""), put_any);
-    const struct catalog_listeners *all = catalog_lookup_listeners(j->catalog);
-    if (j->input.is_stream && !catalog_listeners_is_stream_port(all, j->input.port))
-        return create_result(j, "no_route", STR("CONNECT"));
-    if (catalog_listeners_has_port(all, j->input.port))
-        return explain_listener(j);
-    const uint16_t port = catalog_listeners_on_proxy_port(all, j->input.is_https, head->host);
-    if (port != 0) {
-        j->input.port = port;
-        return explain_listener(j);
-    }
-    struct catalog_namespace *ns = catalog_lookup_host(j->catalog, head->host);
     if (ns == NULL) {
         const bool is_undecided = catalog_lookup_hit_match_limit(j->catalog, head->host);
         return create_result(j, is_undecided ? "host_match_limit" : "no_namespace", head->method);
@@ -389,6 +378,101 @@ static json_t *explain_host(struct job *j)
     load(j, MODEL_ROUTE, str_of(name), put_route);
     return explain(j, ns->router, name);
 }
+
+static json_t *explain_host(struct job *j)
+{
+    const struct http_head *head = &j->input.head;
+    const struct catalog_listeners *all = catalog_lookup_listeners(j->catalog);
+    if (j->input.is_stream && !catalog_listeners_is_stream_port(all, j->input.port))
+        return create_result(j, "no_route", STR("CONNECT"));
+    if (catalog_listeners_has_port(all, j->input.port))
+        return explain_listener(j);
+    const uint16_t port = catalog_listeners_on_proxy_port(all, j->input.is_https, head->host);
+    if (port != 0) {
+        j->input.port = port;
+        return explain_listener(j);
+    }
+    return explain_namespace(j, catalog_lookup_host(j->catalog, head->host));
+}
+
+/* --- test requests --- */
+
+/* Returns the port of the route's first listener, or 0. */
+static uint16_t port_of(const struct job *j, const struct model_route *route)
+{
+    const struct model_ref ref = {.kind = MODEL_LISTENER, .name = str_of(route->listeners.v[0])};
+    struct model_resource *r = admin_lookup_read(j->read, &ref);
+    const uint16_t port = r != NULL ? (uint16_t)r->listener.port : 0;
+    model_destroy(r);
+    return port;
+}
+
+/* Explains the request on a port of the route. A request without a Host header stands for one to a
+ * host of the route, or else of its namespace. */
+static json_t *explain_on(struct job *j, const struct model_route *route)
+{
+    struct http_head *head = &j->input.head;
+    if (head->host.len == 0 && route->match.hosts.n > 0) {
+        const struct str host = str_of(route->match.hosts.v[0]);
+        const bool is_wildcard = str_starts(host, STR("*."));
+        (void)snprintf(j->host, sizeof(j->host), "%s%s", is_wildcard ? "www" : "",
+                       host.p + (is_wildcard ? 1 : 0));
+        head->host = str_of(j->host);
+    }
+    const bool has_host = head->host.len > 0 && !str_eq(head->host, STR("*"));
+    if (!model_listener_uses_default_ports(route)) {
+        j->input.port = port_of(j, route);
+        json_t *found = explain_listener(j);
+        if (!has_host && strcmp(json_get_text(found, "namespace"), route->ns) != 0) {
+            json_decref(found);
+            return json_null();
+        }
+        return found;
+    }
+    return explain_namespace(j, has_host ? catalog_lookup_host(j->catalog, head->host)
+                                         : catalog_lookup_namespace(j->catalog, str_of(route->ns)));
+}
+
+static json_t *describe_miss(const json_t *found, const struct model_route *route)
+{
+    const json_t *winner = json_object_get(found, "route");
+    const char *detail = NULL;
+    if (found == NULL)
+        return json_string(
+            "A client's request would go to a namespace in which you are not a viewer.");
+    if (json_is_null(found) || (strcmp(json_get_text(winner, "name"), route->name) == 0 &&
+                                strcmp(json_get_text(winner, "namespace"), route->ns) == 0))
+        return NULL;
+    json_each (other, json_object_get(found, "others")) {
+        if (strcmp(json_get_text(other, "name"), route->name) == 0 &&
+            strcmp(json_get_text(other, "namespace"), route->ns) == 0)
+            detail = json_get_string(other, "detail");
+    }
+    json_auto_t *outcome =
+        json_is_object(winner)
+            ? json_sprintf("go to route %s/%s", json_get_text(winner, "namespace"),
+                           json_get_text(winner, "name"))
+            : json_sprintf("be rejected with %s", json_get_text(found, "result"));
+    return detail != NULL
+               ? json_sprintf("A client's request would %s. Route %s: %s.",
+                              json_string_value(outcome), route->name, detail)
+               : json_sprintf("A client's request would %s.", json_string_value(outcome));
+}
+
+/* Returns why the request does not reach the route, or NULL. The workbench reports a missing route. */
+static json_t *explain_test(struct job *j)
+{
+    const struct model_ref ref = {.kind = MODEL_ROUTE,
+                                  .ns = json_text_member(j->run, "namespace"),
+                                  .name = json_text_member(j->run, "route")};
+    struct model_resource *r = admin_lookup_read(j->read, &ref);
+    json_auto_t *found = r != NULL ? explain_on(j, &r->route) : NULL;
+    json_t *why = r != NULL ? describe_miss(found, &r->route) : NULL;
+    model_destroy(r);
+    return why;
+}
+
+/* --- the job --- */
 
 static void work(struct admin_job *job, struct store_read *read)
 {
@@ -405,7 +489,11 @@ static void work(struct admin_job *job, struct store_read *read)
     }
     j->deadline_ns = now_mono_ns() + TIMEOUT_S * (uint64_t)NS_PER_S;
     j->catalog = catalog_create(NULL, &options);
-    j->result = explain_host(j);
+    load(j, MODEL_NAMESPACE, STR(""), put_any);
+    load(j, MODEL_DOMAIN, STR(""), put_any);
+    load(j, MODEL_ROUTE, STR("default"), put_first); /* the fallback depends on having one */
+    load(j, MODEL_LISTENER, STR(""), put_any);
+    j->result = j->run != NULL ? explain_test(j) : explain_host(j);
     j->has_timed_out = is_late(j);
     catalog_destroy(j->catalog);
     free(types);
@@ -415,7 +503,11 @@ static void work(struct admin_job *job, struct store_read *read)
 static void respond(struct admin_job *job)
 {
     const struct job *j = container_of(job, struct job, admin);
-    if (j->has_timed_out) {
+    if (j->run != NULL) {
+        j->on_tested(job->rq, j->run,
+                     j->has_timed_out ? "It took too long to find the route of a client's request."
+                                      : json_string_value(j->result));
+    } else if (j->has_timed_out) {
         admin_response_error(job->rq, ADMIN_CODE_NODE_UNAVAILABLE,
                              "the explanation needs more than %d s", TIMEOUT_S);
     } else if (j->result == NULL) {
@@ -431,6 +523,7 @@ static void destroy(struct admin_job *job)
     struct job *j = container_of(job, struct job, admin);
     explain_input_finish(&j->input);
     json_decref(j->result);
+    json_decref(j->run);
     json_decref(j->body);
     free(j);
 }
@@ -447,6 +540,42 @@ void admin_explain_post(struct admin_request *rq)
     explain_input_read(&j->input, body, rq->admin->options.path_flags, &problems);
     if (problems.n > 0) {
         admin_response_problems(rq, &problems);
+        destroy(&j->admin);
+    } else {
+        admin_job_start(rq, &j->admin);
+    }
+    model_problems_finish(&problems);
+}
+
+static bool has_host_header(const json_t *request)
+{
+    json_each_member (name, value, json_object_get(request, "headers")) {
+        if (str_eq_nocase(str_of(name), STR("Host")))
+            return true;
+    }
+    return false;
+}
+
+void admin_explain_test(struct admin_request *rq, json_t *run, admin_explain_test_fn done)
+{
+    struct model_problems problems = {0};
+    const json_t *request = json_object_get(run, "request");
+    const char *method = json_get_text(request, "method");
+    json_t *body = json_pack("{s:o*, s:s, s:O*, s:s}", "url",
+                             json_sprintf("http://localhost%s", json_get_text(request, "path")),
+                             "method", method[0] != '\0' ? method : "GET", "headers",
+                             json_object_get(request, "headers"), "client", "127.0.0.1");
+    struct job *j = mem_alloc(sizeof(*j));
+    *j = (struct job){.admin = {.work = work, .respond = respond, .destroy = destroy},
+                      .body = body,
+                      .run = json_incref(run),
+                      .on_tested = done};
+    json_put_str(run, "namespace", admin_request_ns(rq));
+    explain_input_read(&j->input, body, rq->admin->options.path_flags, &problems);
+    if (!has_host_header(request))
+        j->input.head.host = STR("");
+    if (problems.n > 0) { /* the run rejects it too */
+        done(rq, run, NULL);
         destroy(&j->admin);
     } else {
         admin_job_start(rq, &j->admin);

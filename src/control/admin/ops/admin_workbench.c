@@ -17,6 +17,7 @@
 #include "control/admin/admin_request.h"
 #include "control/admin/admin_response.h"
 #include "control/admin/admin_share.h"
+#include "control/admin/ops/admin_explain.h"
 #include "control/admin/ops/admin_workbench_lookup.h"
 #include "control/admin/ops/admin_workbench_output.h"
 #include "control/admin/ops/admin_workbench_route.h"
@@ -53,9 +54,10 @@ struct admin_workbench {
     struct {
         VEC_OF(char *);
     } args;
-    json_t *files;    /* of the modules, by name */
-    json_t *policies; /* those of the route that run; NULL: no route */
-    json_t *skipped;  /* the names of the others */
+    json_t *files;      /* of the modules, by name */
+    json_t *policies;   /* those of the route that run; NULL: no route */
+    json_t *skipped;    /* the names of the others */
+    json_t *not_routed; /* why no client gets to the route this way; NULL: one does */
     struct admin_workbench_lookup *lookup;
 };
 
@@ -91,6 +93,7 @@ static void free_workbench(struct admin_workbench *w)
     json_decref(w->files);
     json_decref(w->policies);
     json_decref(w->skipped);
+    json_decref(w->not_routed);
     admin_workbench_lookup_destroy(w->lookup);
     timeout_finish(&w->timeout);
     w->rq->workbench = NULL;
@@ -250,6 +253,8 @@ static void reply(struct admin_workbench *w, bool exited_normally)
                                  : admin_workbench_output_problems(text, w->folder);
         if (json_array_size(w->skipped) > 0)
             json_put_shared(data, "skippedPolicies", w->skipped);
+        if (w->not_routed != NULL)
+            json_put_shared(data, "notRouted", w->not_routed);
         admin_response_data(w->rq, 200, data);
     }
     buf_finish(&out);
@@ -458,19 +463,32 @@ static void cleanup(struct admin_request *rq)
 
 static const struct admin_request_hooks hooks = {.cleanup = cleanup};
 
-static void begin(struct admin_request *rq, const json_t *body, const char *program, bool is_run)
+static void begin(struct admin_request *rq, const json_t *body, bool is_run, const char *not_routed)
 {
+    char program[RUNTIME_PROGRAM_PATH_SIZE];
+    if (!runtime_program_find(program)) {
+        admin_response_error(rq, ADMIN_CODE_RUNTIME_NOT_INSTALLED,
+                             "dgate-runtime is not installed next to dgate-server");
+        return;
+    }
+    if (!admin_share_admits(rq, workbenches_of, 1, CONCURRENCY_MAX)) {
+        admin_response_error(rq, ADMIN_CODE_BUSY,
+                             "too many module checks or runs at once: try again");
+        return;
+    }
     struct err e = {0};
     struct model_problems problems = {0};
     struct store_read *read = admin_request_snapshot(rq);
     if (read == NULL)
         return;
     struct admin_workbench *w = mem_alloc(sizeof(*w));
-    *w = (struct admin_workbench){.rq = rq,
-                                  .admin = rq->admin,
-                                  .is_run = is_run,
-                                  .files = json_object(),
-                                  .skipped = json_array()};
+    *w =
+        (struct admin_workbench){.rq = rq,
+                                 .admin = rq->admin,
+                                 .is_run = is_run,
+                                 .files = json_object(),
+                                 .skipped = json_array(),
+                                 .not_routed = not_routed != NULL ? json_string(not_routed) : NULL};
     rq->workbench = w;
     rq->hooks = &hooks;
     timeout_init(&w->timeout, rq->admin->options.loop, on_timeout);
@@ -493,26 +511,22 @@ static void begin(struct admin_request *rq, const json_t *body, const char *prog
     model_problems_finish(&problems);
 }
 
+static void on_explained(struct admin_request *rq, const json_t *body, const char *why)
+{
+    begin(rq, body, true, why);
+}
+
 /* admin_authz_modules() has authorized the request. */
 static void enter(struct admin_request *rq, bool is_run)
 {
     if (!admin_request_allow_params(rq, ADMIN_REQUEST_BIT(NAMESPACE)))
         return;
-    char program[RUNTIME_PROGRAM_PATH_SIZE];
-    if (!runtime_program_find(program)) {
-        admin_response_error(rq, ADMIN_CODE_RUNTIME_NOT_INSTALLED,
-                             "dgate-runtime is not installed next to dgate-server");
-        return;
-    }
-    if (!admin_share_admits(rq, workbenches_of, 1, CONCURRENCY_MAX)) {
-        admin_response_error(rq, ADMIN_CODE_BUSY,
-                             "too many module checks or runs at once: try again");
-        return;
-    }
     rq->has_lists = true;
     json_t *body = admin_request_object(rq);
-    if (body != NULL)
-        begin(rq, body, program, is_run);
+    if (is_run && json_object_get(body, "route") != NULL)
+        admin_explain_test(rq, body, on_explained);
+    else if (body != NULL)
+        begin(rq, body, is_run, NULL);
     json_decref(body);
 }
 
