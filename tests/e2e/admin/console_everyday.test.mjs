@@ -511,6 +511,11 @@ test("Send shows what a client gets, and leaves the client's limits and cache al
     await api('PUT', 'user/runner', { password: PASSWORD, roles: { run: 'editor' } });
     const run = (body) => gateway.admin('POST', '/api/v1/module-run?namespace=run', body, { headers: { Authorization: `Basic ${btoa(`runner:${PASSWORD}`)}` } });
     const draft = [{ name: 'reply', payloadRaw: reply('draft') }];
+    const elsewhere = await run({ namespace: 'lent', modules: draft, request: { path: '/' } });
+    assert.deepEqual([elsewhere.status, /is .+lent.+, but .+run.+ in the path or query/.test(elsewhere.text)], [400, true], elsewhere.text);
+    const extra = [{ name: 'reply', payloadRaw: `import "used"; ${reply('draft')}` }, ...['used', 'unused'].map((name) => ({ name, payloadRaw: 'export {};' }))];
+    const { log } = (await run({ namespace: 'run', route: 'chain', modules: extra, request: { path: '/chain' } })).json.data;
+    assert.match(log.join('\n'), /^note: module unused\S* does not run: [^\n]+$/);
     await api('PUT', 'listener/run', { port: SPARE_PORT, protocol: 'http', namespaces: ['run'] });
     for (const [name, paths] of [['port', ['/wide/**']], ['inner', ['/wide/in']]]) await api('PUT', `route/run/${name}`, { paths, listeners: ['run'], modules: ['reply'] });
     for (const [route, path, headers, pattern] of [

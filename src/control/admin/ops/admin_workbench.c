@@ -516,6 +516,18 @@ static void on_explained(struct admin_request *rq, const json_t *body, const cha
     begin(rq, body, true, why);
 }
 
+/* Returns false after responding if the body names another namespace than the authorized one. */
+static bool check_namespace(struct admin_request *rq, json_t *body)
+{
+    struct model_problems problems = {0};
+    admin_input_set(rq, body, "namespace", admin_request_ns(rq), &problems);
+    const bool ok = problems.n == 0;
+    if (!ok)
+        admin_response_problems(rq, &problems);
+    model_problems_finish(&problems);
+    return ok;
+}
+
 /* admin_authz_modules() has authorized the request. */
 static void enter(struct admin_request *rq, bool is_run)
 {
@@ -523,9 +535,10 @@ static void enter(struct admin_request *rq, bool is_run)
         return;
     rq->has_lists = true;
     json_t *body = admin_request_object(rq);
-    if (is_run && json_object_get(body, "route") != NULL)
+    const bool ok = body != NULL && check_namespace(rq, body);
+    if (ok && is_run && json_object_get(body, "route") != NULL)
         admin_explain_test(rq, body, on_explained);
-    else if (body != NULL)
+    else if (ok)
         begin(rq, body, is_run, NULL);
     json_decref(body);
 }

@@ -243,6 +243,28 @@ static void create_route(struct run *r, json_t *fields, const struct source_list
     r->route = harness_route_create(&r->harness, fields, service, own, !echoes, problems);
 }
 
+static bool has_source(const struct source_list *list, const struct source *file)
+{
+    for (size_t i = 0; i < list->n; i++)
+        if (list->v[i] == file)
+            return true;
+    return false;
+}
+
+static void note_unused(const struct run *r, const struct source_list *own,
+                        const struct source_list *others)
+{
+    for (size_t i = 0; i < r->modules.n; i++) {
+        const struct source *file = r->modules.v[i];
+        if (!has_source(own, file) && !has_source(others, file)) {
+            (void)fprintf(stderr,
+                          "note: module %s does not run: the route does not have it, and none of "
+                          "its modules imports it\n",
+                          file->name);
+        }
+    }
+}
+
 static void create_given_route(struct run *r, struct model_problems *problems)
 {
     json_t *fields = json_ensure_object(r->given, "route");
@@ -255,8 +277,10 @@ static void create_given_route(struct run *r, struct model_problems *problems)
     if (selected_modules_load(&r->harness, r->sources, json_object_get(fields, "policies"), &others,
                               problems))
         create_route(r, fields, &own, problems);
-    if (r->route != NULL)
+    if (r->route != NULL) {
         harness_route_add_modules(r->route, &others);
+        note_unused(r, &own, &others);
+    }
     if (r->route != NULL && !harness_route_set_namespace(r->route, ns, problems)) {
         harness_route_destroy(r->route);
         r->route = NULL;
