@@ -89,7 +89,7 @@ function TestResponse({ result }: { result: RunResult }) {
         <div class="test-response" role="status">
             {result.notRouted && <p class="error">{result.notRouted} No client gets the response below.</p>}
             {result.status ? <p><strong class={result.status >= 500 ? 'bad' : ''}>{result.status}</strong></p> : <p class="error">No response.</p>}
-            {result.skippedPolicies && <p class="about">A test cannot run these policies of the route: {result.skippedPolicies.map(titleOf).join(', ')}.</p>}
+            {result.skippedPolicies && <p class="about">A test cannot run these policies of the route: {result.skippedPolicies.map(id => (id.includes('.') ? id : titleOf(id))).join(', ')}.</p>}
             {result.headers?.length ? <pre class="faint">{result.headers.map(h => h.join(': ')).join('\n')}</pre> : null}
             {body && <pre>{body}</pre>}
             {result.log.length > 0 && <pre class="log">{result.log.map(shortLogLine).join('\n')}</pre>}

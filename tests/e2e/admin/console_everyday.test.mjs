@@ -443,7 +443,7 @@ test("Send shows what a client gets, and leaves the client's limits and cache al
         wide: { paths: ['/wide', '/wide/**'], service: 'up' },
         narrow: { paths: ['/wide/admin/**'], service: 'up', policies: auth({ key: {} }) },
         documents: { modules: ['reads', 'reply'] },
-        secret: { policies: { headers: { request: { secrets: [{ name: 'X-Key', secret: 'hmac' }] } } } },
+        secret: { policies: { headers: { request: { secrets: [{ name: 'X-Key', secret: 'hmac' }], set: { 'X-Token': SECRET } }, response: { set: { 'X-Policy': 'ran' } } } } },
     };
     const cases = [
         ['chain', {}, 200, 'all1,log2,undefined'],
@@ -501,8 +501,10 @@ test("Send shows what a client gets, and leaves the client's limits and cache al
     }
     await page.locator('[aria-label="Request path"]').fill('');
 
-    const { shown } = await send('secret', { 'X-Next': '1' });
-    assert.match(shown, /cannot run these policies of the route: Headers.*"url": "\/secret"/s);
+    const { data, shown } = await send('secret', { 'X-Next': '1' });
+    assert.match(shown, /cannot run these policies of the route: headers\.request\..*"url": "\/secret"/s);
+    assert.deepEqual(data.skippedPolicies.toSorted(), ['headers.request.secrets', 'headers.request.set.X-Token']);
+    assert.deepEqual([new Headers(data.headers).get('X-Policy'), (await gateway.proxy('/secret', { headers: { Host: 'run.localhost' } })).headers['x-policy']], ['ran', 'ran']);
     assert.ok(!shown.includes(SECRET));
     await page.locator('a.button:text-is("Cancel")').dispatchEvent('click');
     const foreign = await call('POST', 'module-run?namespace=run', { route: 'split', modules: [{ name: 'reply', payloadRaw: reply('') }], request: { path: '/' } });

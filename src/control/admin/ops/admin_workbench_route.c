@@ -42,6 +42,40 @@ static bool needs_server(const char *name, json_t *section)
     return needs;
 }
 
+/* Removes the header of an operation such as "set", or the whole list, that has a hidden value. */
+static void omit_hidden_headers(const struct description *d, const char *side, json_t *operations,
+                                const json_t *shown)
+{
+    json_auto_t *all = json_deep_copy(operations);
+    json_each_member (operation, headers, all) {
+        const json_t *visible = json_object_get(shown, operation);
+        if (strcmp(operation, "secrets") == 0 ||
+            (!json_is_object(headers) && !json_equal(headers, visible))) {
+            json_push(d->skipped, json_sprintf("headers.%s.%s", side, operation));
+            (void)json_object_del(operations, operation);
+        }
+        json_each_member (name, value, headers) {
+            if (json_equal(value, json_object_get(visible, name)))
+                continue;
+            json_push(d->skipped, json_sprintf("headers.%s.%s.%s", side, operation, name));
+            (void)json_object_del(json_object_get(operations, operation), name);
+        }
+        if (json_is_object(headers) &&
+            json_object_size(json_object_get(operations, operation)) == 0)
+            (void)json_object_del(operations, operation);
+    }
+}
+
+static void add_headers(const struct description *d, json_t *stored, const json_t *shown)
+{
+    json_each_member (side, operations, stored) {
+        json_auto_t *kept = json_deep_copy(operations);
+        omit_hidden_headers(d, side, kept, json_object_get(shown, side));
+        if (json_object_size(kept) > 0)
+            json_put_shared(json_ensure_object(d->policies, "headers"), side, kept);
+    }
+}
+
 /* Adds the stored sections that own (may be NULL) does not replace. shown has placeholders. */
 static void add_policies(const struct description *d, json_t *stored, const json_t *shown,
                          const json_t *own)
@@ -49,7 +83,9 @@ static void add_policies(const struct description *d, json_t *stored, const json
     json_each_member (name, section, stored) {
         if (json_is_false(section) || json_object_get(own, name) != NULL)
             continue;
-        if (needs_server(name, section) || !json_equal(section, json_object_get(shown, name)))
+        if (strcmp(name, "headers") == 0)
+            add_headers(d, section, json_object_get(shown, name));
+        else if (needs_server(name, section) || !json_equal(section, json_object_get(shown, name)))
             json_push(d->skipped, json_string(name));
         else
             json_put(d->policies, name, json_deep_copy(section));
