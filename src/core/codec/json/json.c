@@ -254,7 +254,8 @@ static bool write_real(struct buf *b, double n)
     enum { SHORTEST = 15, EXACT = 17 };
     char text[40];
     int len = 0;
-    for (int digits = SHORTEST; digits <= EXACT; digits++) {
+    /* A subnormal number has fewer significant digits. */
+    for (int digits = fpclassify(n) == FP_SUBNORMAL ? 1 : SHORTEST; digits <= EXACT; digits++) {
         len = snprintf(text, sizeof(text), "%.*g", digits, n);
         assert(len > 0 && (size_t)len < sizeof(text) - 2);
         char *end;
