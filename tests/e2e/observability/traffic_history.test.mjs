@@ -85,7 +85,7 @@ test("a node's restart marks the periods that lack its requests", (t) => withSer
     await expect('all', '00:00 0 partial, 00:10 3');
     await passPeriod();
     await b.stop();
-    await servers.restart(b);
+    await settled([a, await servers.restart(b)]); // a period in which a cannot ask b is partial too
     await expect('all', '00:00 0 partial, 00:10 1 partial, 00:20 0 partial');
     await passPeriod();
     await expect('all', '00:00 0 partial, 00:10 1 partial, 00:20 0 partial, 00:30 0');
