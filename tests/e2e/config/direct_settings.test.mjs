@@ -136,7 +136,7 @@ const MISTAKES = [
     [{ '/x/**': '127.0.0.1:3000/admin' }, 'reaches /admin/x', { '/x/**': '127.0.0.1:3001/admin' }],
     [{ '/admin/files/**': './www/private', '/files/**': './www' }, 'add the path /files/private/** with', { '/admin/files/**': './www/private', '/files/**': './www', '/files/private/**': { respond: 404 } }],
     [{ '/api/**': { access: OFFICE, stripPath: true } }, 'accept this with /**: {tags: [accept:path_bypass]}', { '/api/**': { access: OFFICE, stripPath: true }, '/**': { tags: ['accept:path_bypass'] } }],
-    [{ '/a/**': { auth: { users: {} } }, '~/[ab]/x': { auth: { users: {}, optional: true } } }, 'or end it with tags: [accept:groups_replaced]',
+    [{ '/a/**': { auth: { users: {} } }, '~/[ab]/x': { auth: { users: {}, optional: true } } }, 'or admit anonymous clients with tags: [accept:groups_replaced]',
         { '/a/**': { auth: { users: {} } }, '~/[ab]/x': { auth: { users: {}, optional: true }, tags: ['accept:groups_replaced'] } }],
     ...['/a, /b', '/a,/b', '/a /a/*', '/(a|b)/**'].map((path) => [{ [path]: { access: OFFICE } }, 'is one pattern', { '/{x:a|b}/**': { access: OFFICE } }]),
     [{ '/${P}/**': { access: OFFICE } }, 'a path has no variables'],
