@@ -9,6 +9,7 @@
 #include "script/host/host_pubsub_events.h"
 #include "script/modules/script_reload.h"
 #include "script/modules/script_state_fault.h"
+#include "script/script_author.h"
 #include "script/vm/script_clock.h"
 #include "testing.h"
 
@@ -411,6 +412,12 @@ bool script_run_holds_body(const struct script_run *r)
 {
     (void)r;
     return false;
+}
+
+struct script_author script_author_of(const struct script_run *r)
+{
+    (void)r;
+    return (struct script_author){0};
 }
 
 uint64_t script_run_cpu_ns(const struct script_run *r)
