@@ -40,10 +40,11 @@ struct restrictions_lack guard_rewrite_lacking(struct guard_settings own,
         (may_choose && (model_strings_has(&route->tags, "public") ||
                         route_match_clients(route->match.when) != NULL)))
         return nothing;
-    if (guard_rewrite_is_denial(guarded))
+    if (guard_rewrite_is_denial(guarded)) {
         return lacks_denial(own, guarded, may_choose)
                    ? (struct restrictions_lack){.policy = "respond"}
                    : nothing;
+    }
     const struct restrictions_lack lack = restrictions_lacking(
         &(struct restrictions_query){.a.route = guarded,
                                      .b = own,
